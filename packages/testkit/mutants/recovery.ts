@@ -16,6 +16,8 @@ const REPORT = inCluster("src/session/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
 const CERTIFIED = inCluster("test/simulated/certified-snapshot.test.ts");
+const ENDINGS = "test/simulated/slow-endings.test.ts";
+const NEWER_KEYS = inCluster("src/shard/versions.test.ts");
 const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
@@ -62,6 +64,47 @@ const mutants: readonly Mutant[] = [
     file: cluster("session/certified-snapshot.ts"),
     search: "owners.includes(part.shard)",
     replace: "false",
+  },
+  {
+    name: "tx-21-never-one-range",
+    trial: inCluster("test/simulated/certified-snapshot.test.ts", "four busy ranges"),
+    description: "Busy ranges are certified one by one, however often that fails.",
+    file: cluster("session/certified-snapshot.ts"),
+    search: "attempt > NARROW_ATTEMPTS_MAX",
+    replace: "false",
+  },
+  {
+    name: "tx-56-validation-is-no-loss",
+    trial: inCluster(ENDINGS, "validates and writes"),
+    description: "A writer that fails in `validate` gets no claim.",
+    file: cluster("session/attempts.ts"),
+    search: 'last.refusal ??= "conflict";',
+    replace: "if (last.refusal === undefined) return;",
+  },
+  {
+    name: "tx-5-received-keys-not-searched",
+    trial: NEWER_KEYS,
+    description: "A range is checked against recent changes that lack the keys of a migration.",
+    file: cluster("shard/versions.ts"),
+    search: "timestamp < this.#lastArrived",
+    replace: "false",
+  },
+  {
+    name: "tx-2-any-changed-key",
+    trial: NEWER_KEYS,
+    description:
+      "A replica that searches its recent changes names another key than one that searches the range.",
+    file: cluster("shard/versions.ts"),
+    search: " || chain.key < first.key",
+    replace: "",
+  },
+  {
+    name: "tx-5-first-page-lost",
+    trial: inCluster("test/simulated/scans.test.ts", "one range"),
+    description: "The range of two pages has only the upper one.",
+    file: cluster("session/read-log.ts"),
+    search: "{ ...upper, low: lower.low }",
+    replace: "upper",
   },
   {
     name: "tx-57-no-snapshot",

@@ -37,7 +37,9 @@ const YIELDING_RETRIES_MIN = 10;
  * change continues, because it may wait for days.
  */
 const OUTAGE_MAX_MS = 30_000;
-/** A reader that has spent this long on outdated attempts gets a certified snapshot, in milliseconds. */
+/** After this many failed validations, the reads of a strict reader are certified like those of a writer. */
+const VALIDATIONS_MAX = 3;
+/** A reader whose attempts have been outdated for this long gets a certified snapshot, in milliseconds. */
 const OUTDATED_MAX_MS = 1000;
 /** Certifying a snapshot ends the holds that ordinary attempts have earned (TX-50), so it is this rare. */
 const RESTARTS_PER_CERTIFICATION = 10;
@@ -60,8 +62,10 @@ export class ClusterAttempts
   #last: ClusterState | undefined = undefined;
   /** Like `#begunAt`, after the wait for a lock. */
   #bodyBegunAt = 0;
-  /** The time that a read-only transaction has spent on attempts that writers have outdated. */
-  #outdatedMs = 0;
+  /** Whether the last attempt has failed a validation of its reads, without reaching a shard's log. */
+  #hasFailedValidation = false;
+  /** When the first attempt began that writers have outdated. Undefined once one has lost with own writes. */
+  #outdatedSince: number | undefined = undefined;
   #certification: { readonly nextAt: number; readonly hasSucceeded: boolean } | undefined = undefined;
   #lock: AdvisoryLockClient | undefined = undefined;
   #claim: ClaimClient | undefined = undefined;
@@ -84,7 +88,8 @@ export class ClusterAttempts
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
-      if (this.#outdatedMs >= OUTDATED_MAX_MS && this.#restarts >= (this.#certification?.nextAt ?? 0))
+      const isStarving = this.#begunAt - (this.#outdatedSince ?? this.#begunAt) >= OUTDATED_MAX_MS;
+      if (isStarving && this.#restarts >= (this.#certification?.nextAt ?? 0))
         return this.#beginCertified(options, abort);
       return this.#last?.refusal === undefined ? this.#begin(options) : this.#beginWithLock(options, abort);
     } catch (error) {
@@ -93,7 +98,8 @@ export class ClusterAttempts
   }
 
   #begin(options: ClusterTransactOptions): ClusterState {
-    this.#last = this.host.begin(options, true, { wasTooOld: this.#wasTooOld, restarts: this.#restarts });
+    const certifiesReads = this.#restarts >= VALIDATIONS_MAX;
+    this.#last = this.host.begin(options, true, { needsRecentSnapshot: this.#wasTooOld, certifiesReads });
     return this.#last;
   }
 
@@ -205,9 +211,8 @@ export class ClusterAttempts
     }
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
     if (error.code === "KHONSU_SNAPSHOT_TOO_OLD") this.#wasTooOld = true;
-    const isOutdated = error.code === "KHONSU_SERIALIZATION_FAILURE" || this.#last!.refusal !== undefined;
-    if (isOutdated && this.#last!.isReadOnly && this.#last!.isolation === "serializable")
-      this.#outdatedMs += this.runtime.now() - this.#begunAt;
+    this.#hasFailedValidation =
+      error.code === "KHONSU_SERIALIZATION_FAILURE" && this.#last!.refusal === undefined;
     return true;
   }
 
@@ -245,15 +250,25 @@ export class ClusterAttempts
 
   noteRetry(): void {
     this.#restarts++;
-    // A reader makes nobody wait for long, because it can read a snapshot instead.
-    if (this.#last?.refusal !== undefined && this.#last.writes.entries.length > 0) {
-      this.#claim ??= new ClaimClient(this.host);
-      this.#claim.noteConflict(
-        this.runtime.now() - this.#bodyBegunAt - this.#last.heldMs,
-        this.#last.refusal,
-      );
-    }
+    const last = this.#last;
+    if (last !== undefined && (last.refusal !== undefined || this.#hasFailedValidation)) this.#noteLoss(last);
     this.#claim?.end();
+  }
+
+  /**
+   * A reader holds back nobody for long, because a certified snapshot serves it. The body may still throw or
+   * write nothing after `validate`, so a transaction counts as a reader until a commit of writes is refused.
+   */
+  #noteLoss(last: ClusterState): void {
+    if (last.refusal !== undefined && last.writes.entries.length > 0)
+      this.#claim ??= new ClaimClient(this.host);
+    if (this.#claim === undefined) {
+      if (last.isolation === "serializable") this.#outdatedSince ??= this.#begunAt;
+      return;
+    }
+    this.#outdatedSince = undefined;
+    last.refusal ??= "conflict";
+    this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - last.heldMs, last.refusal);
   }
 
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
@@ -261,7 +276,7 @@ export class ClusterAttempts
     this.end();
     // The wait is no starvation.
     this.#claim = undefined;
-    this.#outdatedMs = 0;
+    this.#outdatedSince = undefined;
     this.#certification = undefined;
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");

@@ -15,11 +15,12 @@ import { partOf, shardsWithKeys } from "./parts.ts";
 import type { ReadLog } from "./read-log.ts";
 import type { SessionHost } from "./session-host.ts";
 
-/** Each shard holds back its writers only after two refusals. */
+/** A refusal names one range, and a shard holds back the writers of a range only after two refusals. */
 const ATTEMPTS_MAX = 16;
 const BACKOFF_CAP_MS = 10;
-/** Writers are held back range by range, so more ranges than this become one around all of them. */
+/** More ranges than this become one around all of them, and so do fewer after this many attempts. */
 const RANGES_MAX = 4;
+const NARROW_ATTEMPTS_MAX = 8;
 const ALL_KEYS: KeyRange = { low: "", high: undefined, isHighIncluded: false };
 
 /**
@@ -35,15 +36,14 @@ export async function certifySnapshot(
   const { placement } = host.shards;
   const { keys } = placement;
   reads?.follow(keys);
-  const [ranges, shards] = reads
+  const [narrow, shards] = reads
     ? [rangesAround(reads), reads.shards()]
     : [[ALL_KEYS], shardsWithKeys(placement)];
   const parts = shards.map((shard) => partOf(keys, shard, undefined));
   for (let attempt = 1; attempt <= ATTEMPTS_MAX && abort?.error === undefined; attempt++) {
-    const state = host.begin({ readOnly: true }, true, {
-      wasTooOld: true,
-      restarts: Number.POSITIVE_INFINITY,
-    });
+    const isWide = narrow.length > (attempt > NARROW_ATTEMPTS_MAX ? 1 : RANGES_MAX);
+    const ranges = isWide ? [{ ...narrow.at(-1)!, low: narrow[0]!.low }] : narrow;
+    const state = host.begin({ readOnly: true }, true, { needsRecentSnapshot: true, certifiesReads: true });
     try {
       await Promise.all(parts.map((part) => state.fetch(part, { keys: [], ranges: [] })));
       state.followKeys();
@@ -62,7 +62,7 @@ export async function certifySnapshot(
   return undefined;
 }
 
-/** The pages of a scan become one range, because they may end at other keys in the next attempt. */
+/** The shards of a scan may stop at different keys, so ranges that overlap become one. */
 function rangesAround(reads: ReadLog): KeyRange[] {
   const merged: KeyRange[] = [];
   for (const range of rangesOf(reads).sort((a, b) => byCodeUnits(a.low, b.low))) {
@@ -71,5 +71,5 @@ function rangesAround(reads: ReadLog): KeyRange[] {
       merged.push(range);
     else if (!endsWithin(range, last)) merged[merged.length - 1] = { ...range, low: last.low };
   }
-  return merged.length <= RANGES_MAX ? merged : [{ ...merged.at(-1)!, low: merged[0]!.low }];
+  return merged;
 }

@@ -65,18 +65,16 @@ export interface ClusterTransactionOptions extends TransactionOptions {
 
 /** How old a snapshot may be when a transaction with `consistency: "snapshot"` takes it, in milliseconds. */
 const SNAPSHOT_AGE_MS = 1000;
-/** After this many failed validations, the reads of a strict reader are certified like those of a writer. */
-const VALIDATIONS_MAX = 3;
 const CONSISTENCIES: readonly Consistency[] = ["strict", "snapshot", "available"];
 
-/** How the earlier attempts of the same `transact` ended. */
-export interface FormerAttempts {
-  /** Whether the snapshot of one was too old. The next attempt then takes a recent one. */
-  readonly wasTooOld: boolean;
-  readonly restarts: number;
+/** What the earlier attempts of the same `transact` have shown to be necessary. */
+export interface AttemptOptions {
+  /** Otherwise the snapshot follows the clock of the first shard, which is old if that is idle. */
+  readonly needsRecentSnapshot: boolean;
+  readonly certifiesReads: boolean;
 }
 
-const NONE: FormerAttempts = { wasTooOld: false, restarts: 0 };
+const FIRST: AttemptOptions = { needsRecentSnapshot: false, certifiesReads: false };
 
 export class SessionHost implements ClusterHost {
   readonly stopped = undefined;
@@ -123,7 +121,11 @@ export class SessionHost implements ClusterHost {
     if (timestamp > this.observed) this.observed = timestamp;
   }
 
-  begin(options: ClusterTransactionOptions, isManaged: boolean, former: FormerAttempts = NONE): ClusterState {
+  begin(
+    options: ClusterTransactionOptions,
+    isManaged: boolean,
+    attempt: AttemptOptions = FIRST,
+  ): ClusterState {
     const { isolation = "serializable", consistency = "strict", readOnly = false, maxAge } = options;
     checkIsolation(isolation);
     checkConsistency(consistency, options);
@@ -138,10 +140,10 @@ export class SessionHost implements ClusterHost {
       isReadOnly: readOnly || consistency !== "strict",
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,
-      since: isSnapshot || former.wasTooOld ? beforeStart : BEFORE_ANY,
+      since: isSnapshot || attempt.needsRecentSnapshot ? beforeStart : BEFORE_ANY,
       beforeStart,
       isManaged,
-      certifiesReads: former.restarts >= VALIDATIONS_MAX,
+      certifiesReads: attempt.certifiesReads,
     });
   }
 

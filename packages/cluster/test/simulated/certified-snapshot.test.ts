@@ -4,11 +4,19 @@ import type { ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { batch, EVEN, inCluster, ODD, scanKeys } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const SLOW_MS = 1500;
 const Counter = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const set = (tx: ClusterTransaction, key: string, n: number) => tx.table(key, Counter).upsert({ id: 1, n });
+
+function keyIn(cluster: TestCluster, shard: number, prefix: string): string {
+  const { placement } = cluster.node(1).router;
+  return Array.from({ length: 99 }, (_, i) => `${prefix}${i}`).find(
+    (key) => placement.shardOf(key) === shard,
+  )!;
+}
 
 const READS = {
   rows: async (tx: ClusterTransaction, key: string) => (await tx.table(key, Counter).get(1))?.n,
@@ -62,15 +70,12 @@ test.for([
   ([, names, name, shard, wanted]) =>
     inCluster({ isOnTime: true }, async (cluster) => {
       const { runtime } = cluster;
-      const { placement } = cluster.node(1).router;
-      const keyIn = (own: number, prefix: string) =>
-        Array.from({ length: 99 }, (_, i) => `${prefix}${i}`).find((key) => placement.shardOf(key) === own)!;
-      const keys = Array.from(names, (each) => keyIn(0, each));
+      const keys = Array.from(names, (each) => keyIn(cluster, 0, each));
       const [reader, writer] = [cluster.node(1).session(), cluster.node(2).session()];
       const commit = vi.spyOn(cluster.node(1).coordinators, "commit");
       let attempts = 0;
       const body = async (tx: ClusterTransaction) => {
-        const changed = ++attempts === 1 ? keys[0]! : keyIn(shard, name);
+        const changed = ++attempts === 1 ? keys[0]! : keyIn(cluster, shard, name);
         for (const key of [...keys, changed]) await tx.read(key);
         await writer.transact((other) => set(other, changed, attempts));
         await runtime.sleep(SLOW_MS);
@@ -81,3 +86,32 @@ test.for([
       expect(ranges[0]).toMatchObject({ low: keys[0] });
     }),
 );
+
+// A refusal names one range, and a shard holds back the writers of a range only after two.
+test("a slow reader of four busy ranges in each shard ends with its second attempt", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
+    const prefixes = ["f", "h", "j", "l"];
+    const rows = batch(1);
+    // To shorten the simulation, the writers rest while that makes no difference to the reader.
+    let [idleUntil, isOver] = [0, false];
+    const keys = prefixes.flatMap((prefix) => [0, 1].map((shard) => keyIn(cluster, shard, prefix)));
+    const writers = keys.map(async (key) => {
+      const session = cluster.node(2).session();
+      while (!isOver) {
+        await session.transact((tx) => tx.write(key, rows));
+        if (idleUntil > runtime.now()) await runtime.sleep(idleUntil - runtime.now());
+      }
+    });
+    await runtime.elapse(50);
+    const body = async (tx: ClusterTransaction) => {
+      await Promise.all(prefixes.map((prefix) => scanKeys(tx, { prefix })));
+      idleUntil = runtime.now() + SLOW_MS - 50;
+      await runtime.sleep(SLOW_MS);
+    };
+    const reading = cluster.node(1).session().transact(body, { maxRetries: 1 });
+    const error = await runtime.settle(reading, 60_000).catch((error: unknown) => error);
+    isOver = true;
+    await runtime.settle(Promise.all(writers));
+    expect(error).toBeUndefined();
+  }));

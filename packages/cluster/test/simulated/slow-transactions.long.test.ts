@@ -204,8 +204,8 @@ test("a slow reader holds back no writer", () =>
       get(1, ODD),
       () => runtime.sleep(SLOW_MS),
     );
-    const reading = session.transact((tx) => slow(tx, 0), { maxRetries: 6 });
-    await expect(runtime.settle(reading, 60_000)).rejects.toMatchObject({ code: "KHONSU_RETRIES_EXHAUSTED" });
+    const reading = session.transact((tx) => slow(tx, 0), { maxRetries: 1 });
+    await runtime.settle(reading, 60_000);
     expect(Math.max(...(await stop()))).toBeLessThan(100);
   }));
 
