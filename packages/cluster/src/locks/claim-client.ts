@@ -5,6 +5,7 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { scanPlan } from "@khonsu/core/transactions";
 import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
@@ -14,7 +15,7 @@ import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "./cla
 /** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
 const CONFLICTS_MIN = 2;
 const STARVED_MS = 1000;
-/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims tables. */
+/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims more. */
 const EXACT_CLAIMS_MAX = 2;
 /** For more rows in one shard it claims their tables too, so that the leader does not stop to lock each. */
 const ROWS_MAX = 4096;
@@ -102,6 +103,10 @@ export class ClaimClient {
   #claimedMs = 0;
   #attemptMs = 0;
   #current: Claim | undefined = undefined;
+  /** The keys for which the last claim was made. */
+  #keys: ReadonlySet<string> | undefined = undefined;
+  /** The common prefix of the keys that differed between claims. The next attempt may use yet another. */
+  #varyingPrefix: string | undefined = undefined;
 
   /** Called at the first conflict. */
   constructor(host: SessionHost) {
@@ -123,11 +128,15 @@ export class ClaimClient {
     return isStarving && !isFutile && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
   }
 
-  /** Called for an attempt that has lost to another transaction, before `end`. */
-  noteConflict(attemptMs: number, refusal: ClusterState["refusal"] = "conflict"): void {
+  /**
+   * Called for an attempt that has lost to another transaction, before `end`.
+   *
+   * @param refusal "invalid" if it has failed a validation before its commit
+   */
+  noteConflict(attemptMs: number, refusal: ClusterState["refusal"] | "invalid" = "conflict"): void {
     this.#conflicts++;
-    // An attempt that meets a lock ends early, and does not show how long a complete one takes.
-    const isEarly = refusal === "busy" && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
+    // Only an attempt that reaches certification shows how long a complete one takes.
+    const isEarly = refusal !== "conflict" && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
     this.#attemptMs = isEarly ? Math.max(this.#attemptMs, attemptMs) : attemptMs;
     if (this.#current === undefined) return;
     if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
@@ -139,7 +148,19 @@ export class ClaimClient {
   take(former: ClusterState): Promise<void> {
     const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
     this.#current = new Claim(this.#host, this.#since, holdMs);
-    return this.#current.take(claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX));
+    this.#noteKeys(former);
+    const isExact = this.#failedClaims < EXACT_CLAIMS_MAX;
+    const prefix = isExact ? undefined : this.#varyingPrefix;
+    return this.#current.take(claimsOf(former, !isExact, prefix));
+  }
+
+  #noteKeys(state: ClusterState): void {
+    const keys = new Set(keysAtRisk(state));
+    const earlier = this.#keys ?? keys;
+    for (const key of [...keys, ...earlier])
+      if (keys.has(key) !== earlier.has(key))
+        this.#varyingPrefix = commonPrefix(key, this.#varyingPrefix ?? key);
+    this.#keys = keys;
   }
 
   /** Releases the claim. */
@@ -152,20 +173,53 @@ export class ClaimClient {
   }
 }
 
-/** By shard, what other transactions must not change if this attempt is to commit. */
-function claimsOf(state: ClusterState, claimsTables: boolean): Map<number, Claimed> {
+/** New keys that a serializable transaction only writes are no likely cause of its conflicts. */
+function keysAtRisk(state: ClusterState): string[] {
+  if (state.isolation !== "serializable") return state.writes.entries.map(({ key }) => key);
+  return [...state.validations()].flatMap(([, { reads, ranges, rows = [] }]) => [
+    ...[...reads, ...rows].map(({ key }) => key),
+    ...ranges.map(({ low }) => low),
+  ]);
+}
+
+/** It ends between two characters, because half of a surrogate pair is no valid key. */
+function commonPrefix(a: string, b: string): string {
+  let prefix = "";
+  for (const character of a) {
+    if (!b.startsWith(character, prefix.length)) break;
+    prefix += character;
+  }
+  return prefix;
+}
+
+/**
+ * By shard, what other transactions must not change if this attempt is to commit.
+ *
+ * @param prefix adds all keys that begin with it
+ */
+function claimsOf(
+  state: ClusterState,
+  claimsTables: boolean,
+  prefix: string | undefined,
+): Map<number, Claimed> {
   const placement = state.followKeys() ?? state.host.shards.placement;
   const used = new Map<number, { keys: string[]; ranges: readonly KeyRange[]; rows: RowsRead[] }>();
   const certifiedReads = state.isolation === "serializable" ? state.validations() : [];
   for (const [shard, { reads, ranges, rows = [] }] of certifiedReads)
     used.set(shard, { keys: reads.map(({ key }) => key), ranges, rows: [...rows] });
+  const usedIn = (shard: number) => {
+    if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });
+    return used.get(shard)!;
+  };
+  if (prefix !== undefined) {
+    const { range } = scanPlan({ prefix });
+    for (const shard of placement.shardsOf(range)) usedIn(shard).ranges = [...usedIn(shard).ranges, range];
+  }
   for (const { key, intent, policy } of state.writes.entries) {
     // A shard nearly always resolves the conflicts of the other policies, but none gets past a lock.
     const mayConflict = policy.onConflict === "fail" || typeof policy.onConflict === "function";
     if (!mayConflict && !claimsTables && state.refusal !== "busy") continue;
-    const shard = placement.shardOf(key);
-    if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });
-    const { keys, rows } = used.get(shard)!;
+    const { keys, rows } = usedIn(placement.shardOf(key));
     const buffer = onlyRowsOf(intent);
     const written = [...new Set(buffer?.rows.flatMap((row) => row.key ?? []))];
     if (buffer === undefined) keys.push(key);

@@ -41,7 +41,7 @@ const OUTAGE_MAX_MS = 30_000;
 const VALIDATIONS_MAX = 3;
 /** A reader whose attempts have been outdated for this long gets a certified snapshot, in milliseconds. */
 const OUTDATED_MAX_MS = 1000;
-/** Certifying a snapshot ends the holds that ordinary attempts have earned (TX-50), so it is this rare. */
+/** Certifying ends the holds that ordinary attempts have earned (TX-50), so it is this rare if it fails. */
 const RESTARTS_PER_CERTIFICATION = 10;
 const YIELDED = "Cannot commit: other transactions hold an advisory lock on the same keys";
 
@@ -112,7 +112,8 @@ export class ClusterAttempts
     const reads = this.#certification?.hasSucceeded === true ? undefined : this.#last!.reads;
     const certifying = certifySnapshot(this.host, reads, abort);
     const certified = await (abort === undefined ? certifying : abort.race(certifying));
-    const nextAt = this.#restarts + RESTARTS_PER_CERTIFICATION;
+    const mayWiden = certified !== undefined && reads !== undefined;
+    const nextAt = this.#restarts + (mayWiden ? 1 : RESTARTS_PER_CERTIFICATION);
     this.#certification = { nextAt, hasSucceeded: certified !== undefined };
     const state = this.#begin(options);
     state.certifiedSnapshot = certified;
@@ -256,19 +257,19 @@ export class ClusterAttempts
   }
 
   /**
-   * A reader holds back nobody for long, because a certified snapshot serves it. The body may still throw or
-   * write nothing after `validate`, so a transaction counts as a reader until a commit of writes is refused.
+   * A certified snapshot holds back nobody for long. It serves readers, and bodies that write and then throw.
+   * So only a transaction whose writes were refused, or failed despite such a snapshot, gets claims.
    */
   #noteLoss(last: ClusterState): void {
-    if (last.refusal !== undefined && last.writes.entries.length > 0)
+    if (last.writes.entries.length > 0 && (last.refusal ?? last.certifiedSnapshot) !== undefined)
       this.#claim ??= new ClaimClient(this.host);
     if (this.#claim === undefined) {
       if (last.isolation === "serializable") this.#outdatedSince ??= this.#begunAt;
       return;
     }
     this.#outdatedSince = undefined;
+    this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - last.heldMs, last.refusal ?? "invalid");
     last.refusal ??= "conflict";
-    this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - last.heldMs, last.refusal);
   }
 
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {

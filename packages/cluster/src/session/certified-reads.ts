@@ -6,8 +6,7 @@ import type { ReadLog } from "./read-log.ts";
 /** Whether the transaction has read only what was certified for its snapshot. */
 export function isWithinCertified(state: ClusterState): boolean {
   const { certifiedSnapshot: certified, reads } = state;
-  if (certified === undefined || reads.peeked !== undefined || state.followKeys() !== certified.keys)
-    return false;
+  if (certified === undefined || state.followKeys() !== certified.keys) return false;
   const isInShards = reads.shards().every((shard) => certified.shards.includes(shard));
   const isCovered = (read: KeyRange) =>
     certified.ranges.some((range) => read.low >= range.low && endsWithin(read, range));

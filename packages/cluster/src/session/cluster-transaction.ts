@@ -45,7 +45,6 @@ import {
 } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import type { RecordBatch, Table } from "apache-arrow";
-import { isWithinCertified } from "./certified-reads.ts";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
@@ -566,9 +565,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   async validate(): Promise<void> {
     this.#state.checkUsable(this.#scope);
-    // TX-21: unless it goes on to write, it commits at its certified snapshot, whatever has changed since.
-    if (this.#state.writes.entries.length === 0 && isWithinCertified(this.#state)) return;
-    await validateReads(this.#state);
+    await validateReads(this.#state, this.#state.writes.entries.length === 0);
   }
 
   #checkWritable(key: string): void {

@@ -55,18 +55,21 @@ export interface CommitAttempt {
 /** Validates the reads of a transaction without writes, after a read index at every shard that it read. */
 export async function commitReadOnly(tx: ClusterState): Promise<void> {
   const { reads } = tx;
-  if (tx.consistency !== "strict" || isWithinCertified(tx)) return;
-  if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx);
+  if (tx.consistency !== "strict") return;
+  if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx, true);
   tx.followKeys();
   const isExempt = reads.requests <= 1 && (tx.isFresh || reads.requests === 0);
-  if (!isExempt && !(tx.freshKey !== undefined && reads.areAllOf(tx.freshKey))) await validateReads(tx);
+  if (!isExempt && !(tx.freshKey !== undefined && reads.areAllOf(tx.freshKey))) await validateReads(tx, true);
 }
 
-/** @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if something that was read has changed */
-export async function validateReads(tx: ClusterState): Promise<void> {
+/**
+ * @param isReader whether no write will be committed, so that a certified snapshot suffices (TX-21)
+ * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if something that was read has changed
+ */
+export async function validateReads(tx: ClusterState, isReader = false): Promise<void> {
   if (tx.isolation !== "serializable") return;
   if (tx.reads.peeked !== undefined) await validatePeeks(tx);
-  await validateSome(tx, (all) => all);
+  if (!(isReader && isWithinCertified(tx))) await validateSome(tx, (all) => all);
 }
 
 async function validatePeeks(tx: ClusterState): Promise<void> {

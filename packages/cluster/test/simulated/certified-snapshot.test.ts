@@ -58,13 +58,13 @@ test.each(Object.entries(READS))(
     }),
 );
 
-// The second attempt has the keys of the first certified, and the twelfth all keys.
+// The second attempt has the keys of the first certified, and the third all keys.
 test.for([
   ["between many keys", "fghis", "m", 0, 2],
-  ["between few keys", "fs", "m", 0, 12],
-  ["below the others", "fghis", "a", 0, 12],
-  ["above the others", "fghis", "z", 0, 12],
-  ["in another shard", "fghis", "m", 1, 12],
+  ["between few keys", "fs", "m", 0, 3],
+  ["below the others", "fghis", "a", 0, 3],
+  ["above the others", "fghis", "z", 0, 3],
+  ["in another shard", "fghis", "m", 1, 3],
 ] as const)(
   "a retry that also reads a key %s is validated unless that was certified",
   ([, names, name, shard, wanted]) =>
