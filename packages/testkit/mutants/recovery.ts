@@ -94,8 +94,8 @@ const mutants: readonly Mutant[] = [
     trial: inCluster(ENDINGS, "another busy key"),
     description: "A writer whose keys differ in each attempt claims only those of the last one.",
     file: cluster("locks/claim-client.ts"),
-    search: "isExact ? undefined : this.#varyingPrefix",
-    replace: "undefined",
+    search: "? undefined : this.#varyingPrefix",
+    replace: "? undefined : undefined",
   },
   {
     name: "tx-5-received-keys-not-searched",

@@ -49,3 +49,22 @@ test.each([
   }
   expect(requests.at(-1)!.keys).toEqual(keys);
 });
+
+test("only the sixth claim has the prefix of keys that vary, which splits no character", async () => {
+  const requests: ClaimRequest[] = [];
+  const ask = async (_: number, { request }: { request: ClaimRequest }) => requests.push(request);
+  const host = { runtime: new ManualRuntime(), clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
+  const client = new ClaimClient(host as never);
+  for (const emoji of "😀😁😂😃😄😅") {
+    const reads = [{ key: "head" }, { key: `bucket/${emoji}` }];
+    client.noteConflict(10);
+    await client.take({
+      isolation: "serializable",
+      followKeys: () => ({ shardsOf: () => [0] }),
+      validations: () => [[0, { reads, ranges: [] }]],
+      writes: { entries: [] },
+    } as never);
+  }
+  const lows = requests.map(({ ranges }) => ranges.map(({ low }) => low));
+  expect(lows).toEqual([[], [], [], [], [], ["bucket/"]]);
+});

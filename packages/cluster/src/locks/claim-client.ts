@@ -10,13 +10,16 @@ import type { ClusterState } from "../session/cluster-state.ts";
 import type { SessionHost } from "../session/session-host.ts";
 import { onlyRowsOf } from "../session/write-intent.ts";
 import type { RowsRead } from "../shard/transaction.ts";
+import type { Validation } from "../shard/validate.ts";
 import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "./claim-request.ts";
 
 /** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
 const CONFLICTS_MIN = 2;
 const STARVED_MS = 1000;
-/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims more. */
+/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims tables. */
 const EXACT_CLAIMS_MAX = 2;
+/** After this many it also claims a prefix, which stops unrelated writers. Hot rows alone need fewer. */
+const CLAIMS_WITHOUT_PREFIX_MAX = 5;
 /** For more rows in one shard it claims their tables too, so that the leader does not stop to lock each. */
 const ROWS_MAX = 4096;
 /** A claim lasts this long beyond twice the last attempt, in milliseconds. */
@@ -149,9 +152,8 @@ export class ClaimClient {
     const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
     this.#current = new Claim(this.#host, this.#since, holdMs);
     this.#noteKeys(former);
-    const isExact = this.#failedClaims < EXACT_CLAIMS_MAX;
-    const prefix = isExact ? undefined : this.#varyingPrefix;
-    return this.#current.take(claimsOf(former, !isExact, prefix));
+    const prefix = this.#failedClaims < CLAIMS_WITHOUT_PREFIX_MAX ? undefined : this.#varyingPrefix;
+    return this.#current.take(claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX, prefix));
   }
 
   #noteKeys(state: ClusterState): void {
@@ -173,13 +175,17 @@ export class ClaimClient {
   }
 }
 
-/** New keys that a serializable transaction only writes are no likely cause of its conflicts. */
+/** The keys that others can make an attempt lose. A range counts as its first key. */
 function keysAtRisk(state: ClusterState): string[] {
-  if (state.isolation !== "serializable") return state.writes.entries.map(({ key }) => key);
-  return [...state.validations()].flatMap(([, { reads, ranges, rows = [] }]) => [
+  const read = [...certifiedReadsOf(state)].flatMap(([, { reads, ranges, rows = [] }]) => [
     ...[...reads, ...rows].map(({ key }) => key),
     ...ranges.map(({ low }) => low),
   ]);
+  return [...read, ...state.writes.entries.map(({ key }) => key)];
+}
+
+function certifiedReadsOf(state: ClusterState): Iterable<[shard: number, reads: Validation]> {
+  return state.isolation === "serializable" ? state.validations() : [];
 }
 
 /** It ends between two characters, because half of a surrogate pair is no valid key. */
@@ -204,8 +210,7 @@ function claimsOf(
 ): Map<number, Claimed> {
   const placement = state.followKeys() ?? state.host.shards.placement;
   const used = new Map<number, { keys: string[]; ranges: readonly KeyRange[]; rows: RowsRead[] }>();
-  const certifiedReads = state.isolation === "serializable" ? state.validations() : [];
-  for (const [shard, { reads, ranges, rows = [] }] of certifiedReads)
+  for (const [shard, { reads, ranges, rows = [] }] of certifiedReadsOf(state))
     used.set(shard, { keys: reads.map(({ key }) => key), ranges, rows: [...rows] });
   const usedIn = (shard: number) => {
     if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });

@@ -142,8 +142,9 @@ test("a writer that validates early gets a claim for its whole duration", () =>
 
 test.for([
   ["reader", 2],
-  ["writer", 5],
-] as const)("a slow %s ends although each attempt reads another busy key", ([kind, maxRetries]) =>
+  ["writer", 7],
+  ["blind writer", 7],
+] as const)("a slow %s ends although each attempt uses another busy key", ([kind, maxRetries]) =>
   inCluster({ isOnTime: true }, async (cluster) => {
     const bucket = async (tx: ClusterTransaction) => `bucket/${numberIn(await tx.read("head"))}`;
     let [lastAt, longestMs] = [0, 0];
@@ -158,7 +159,9 @@ test.for([
       },
     ];
     const body = async (tx: ClusterTransaction) => {
-      await tx.read(await bucket(tx));
+      const key = await bucket(tx);
+      if (kind === "blind writer") tx.write(key, ONE_ROW);
+      else await tx.read(key);
       await cluster.runtime.sleep(SLOW_MS);
       if (kind === "writer") tx.write("report", ONE_ROW);
     };
