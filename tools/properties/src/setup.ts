@@ -8,6 +8,7 @@ import { randomInt } from "node:crypto";
 import { flushCompileCache, setSourceMapsSupport } from "node:module";
 import fc from "fast-check";
 import { beforeEach, chai } from "vitest";
+import "./plain-equality.ts";
 import "./resolve-once.ts";
 import { derivedSeed, seedFrom } from "./seed.ts";
 
