@@ -33,11 +33,16 @@ describe("mutants", () => {
     expect(() => replaceOnce("b b", "b", "x", "here")).toThrowError("more than once");
   });
 
-  test.each(suiteNames)("every mutant of %s has a unique name, still applies and can run", async (name) => {
+  test.each(suiteNames)("every mutant of %s has a unique name", async (name) => {
     const { mutants } = await loadSuite(name);
     expect(new Set(mutants.map((mutant) => mutant.name)).size).toBe(mutants.length);
+  });
+
+  // One test for all suites, since each start of the linter takes as long as its work on a suite.
+  test("every mutant still applies and can run", async () => {
+    const suites = await Promise.all(suiteNames.map(loadSuite));
     const mutated = new Map<string, string>();
-    for (const mutant of mutants) {
+    for (const mutant of suites.flatMap(({ mutants }) => mutants)) {
       const texts = new Map<string, string>();
       for (const { file, search, replace } of [mutant, ...(mutant.also ?? [])]) {
         const before = texts.get(file) ?? readFileSync(join(repository, file), "utf8");
