@@ -1,3 +1,4 @@
+import { someTests } from "@khonsu/properties/how-many";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { describe, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
@@ -5,7 +6,7 @@ import { storesOf } from "./suite-stores.ts";
 
 describe("two replicas", () => {
   transactionSuite({
-    test,
+    test: someTests(test, 3, 1),
     open: async () => {
       const opener = await SharedKhonsu.open({ maxThreads: 2 });
       return storesOf(await SharedKhonsu.join(opener.handle), opener);

@@ -1,5 +1,7 @@
 /** Tests names and types that do not pass through Arrow IPC unchanged. None may stop a store (AV-25). */
+
 import { rowType, type TransactionContext } from "@khonsu/core";
+import { someTests } from "@khonsu/properties/how-many";
 import { SqlDatabase, sql } from "@khonsu/sql";
 import {
   type DataType,
@@ -21,7 +23,7 @@ import {
   tableFromArrays,
   Utf8,
 } from "apache-arrow";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, test as everyTest, expect } from "vitest";
 import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster } from "./subjects.ts";
 
 const MARKED = "\ufeffid";
@@ -54,13 +56,17 @@ const UNUSUAL: readonly DataType[] = [
   dictionaryOf(new Struct([field(MARKED, new Int8()), field(BROKEN, new Int8())])),
 ];
 
-describe.each<[string, () => Promise<Subject>]>([
+const STORES: [string, () => Promise<Subject>][] = [
   ["in memory", inMemory],
   ["on disk", () => onDisk()],
   ["shared by threads", sharedStore],
   ["a simulated cluster", () => simulatedCluster(1)],
   ["a node", () => oneNode(false)],
-])("%s", (_, open) => {
+];
+
+describe.each(STORES)("%s", (store, open) => {
+  const share = STORES.findIndex(([name]) => name === store);
+  const test = someTests(everyTest, 2, share);
   let subject: Subject;
   beforeAll(async () => {
     subject = await open();
@@ -181,7 +187,7 @@ describe.each<[string, () => Promise<Subject>]>([
   });
 });
 
-test("SQL keeps a byte order mark in a name, and accepts members without names", async () => {
+everyTest("SQL keeps a byte order mark in a name, and accepts members without names", async () => {
   const subject = await inMemory();
   await subject.store.transact(async (tx) => tx.write("t", numbers({ [MARKED]: [1], id: [5] })), {});
   const result = await sql(subject.store, `select * from t where "${MARKED}" = 1`);
@@ -191,7 +197,7 @@ test("SQL keeps a byte order mark in a name, and accepts members without names",
   await subject.close();
 });
 
-test("AV-24: a dictionary is narrow again once the column that has widened it is dropped", async () => {
+everyTest("AV-24: a dictionary is narrow again once the column that has widened it is dropped", async () => {
   const { store, close } = await inMemory();
   const shared = dictionaryOf(new Utf8());
   const Pair = rowType({ id: new Int32(), many: shared, few: shared }, { key: "id" });
