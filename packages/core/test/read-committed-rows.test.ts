@@ -2,7 +2,6 @@
  * Every short schedule of a read, another commit, a second read and a write of one row under read committed
  * (RW-11). The expected outcome follows from the rows that the program has seen, whatever the value is.
  */
-import { someOf } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { Khonsu, rowType, type Transaction } from "../src/index.ts";
@@ -88,10 +87,9 @@ const CASES = Object.keys(VALUES).flatMap((value) =>
 );
 
 test.each(CASES)("a row conflicts if it has changed since it was read: %s, %s", async (value, policy) => {
-  let share = CASES.findIndex((each) => each[0] === value && each[1] === policy);
   for (const [read, first] of Object.entries(READS)) {
     for (const [commit, other] of Object.entries(COMMITS)) {
-      for (const [lookup, second] of someOf(Object.entries(LOOKUPS), 3, share++)) {
+      for (const [lookup, second] of Object.entries(LOOKUPS)) {
         const { hasChanged, outcome } = await outcomeOf(value, policy, first, other, second);
         const isUncertain = /by code|own row/.test(read + lookup);
         const conflict = policy === "fail" || isUncertain ? "KHONSU_WRITE_CONFLICT" : "ignored";
@@ -106,10 +104,9 @@ test.each(CASES)("a row conflicts if it has changed since it was read: %s, %s", 
 
 test.each(CASES)("a row that is read again does not conflict: %s, %s", async (value, policy) => {
   const { "get by code": _, ...reads } = READS;
-  let share = CASES.findIndex((each) => each[0] === value && each[1] === policy);
   for (const [read, first] of Object.entries(READS)) {
     for (const [commit, other] of Object.entries(COMMITS)) {
-      for (const [again, second] of someOf(Object.entries(reads), 3, share++)) {
+      for (const [again, second] of Object.entries(reads)) {
         const { outcome } = await outcomeOf(value, policy, first, other, second);
         expect.soft(outcome, `${read}; ${commit}; ${again}`).toBe("written");
       }

@@ -1,6 +1,6 @@
 /** Runs the compliance suite for storages on LevelDB, on disk and in memory. */
 
-import { howMany, isLong, someTests } from "@khonsu/properties/how-many";
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import { storageSuite } from "@khonsu/testkit/storage-suite";
 import { describe, test } from "vitest";
 import { directoryMedium, memoryMedium, unconfiguredMedium } from "./media.ts";
@@ -9,6 +9,6 @@ const histories = howMany(3, 40);
 
 describe("LevelDB on disk", () => storageSuite({ test, factory: directoryMedium, histories }));
 describe("a Level with default encodings", () =>
-  storageSuite({ test: someTests(test, 3, 0), factory: unconfiguredMedium, histories: 1 }));
+  storageSuite({ test, factory: unconfiguredMedium, histories: 1 }));
 // The medium above is in memory as well.
 describe.runIf(isLong)("LevelDB in memory", () => storageSuite({ test, factory: memoryMedium, histories }));

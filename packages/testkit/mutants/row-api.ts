@@ -139,8 +139,8 @@ export const rowApiMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(
     5,
-    { root: "core", args: "test/read-committed-rows", isLong: true },
-    { root: "testkit", args: "src/transaction-suite -t '^(?!a cluster of 1)'", isLong: true },
+    { root: "core", args: "test/read-committed-rows" },
+    { root: "testkit", args: "src/transaction-suite" },
     { root: "cluster", args: "simulated/client-rows", isLong: true },
   ),
   mutants,

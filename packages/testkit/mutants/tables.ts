@@ -230,7 +230,7 @@ export const tablesMutants: MutantSuite = {
     5,
     { root: "core", args: "declared-tables" },
     { root: "cluster", args: "unique-locks sliced-apply" },
-    { root: "testkit", args: "src/transaction-suite -t '^(?!a cluster of 1)'", isLong: true },
+    { root: "testkit", args: "src/transaction-suite" },
     { root: "cluster", args: "simulated/declared-tables simulated/definition-changes simulated/key-indexes" },
   ),
   mutants,

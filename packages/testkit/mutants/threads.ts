@@ -262,12 +262,11 @@ export const threadsMutants: MutantSuite = {
     "testkit",
     "threads",
   ],
-  // The quick files come first. The last run has the cases that their small sizes leave out.
+  // The quick files come first.
   trial: vitestTrial(
     5,
     { root: "threads", args: "races early-swaps lost-swaps limits replicas row-ids" },
     { root: "threads", args: "histories threads.test transaction-suite memory" },
-    { root: "threads", args: "lost-swaps replicas.test threads.test transaction-suite.test", isLong: true },
   ),
   mutants,
 };

@@ -100,21 +100,20 @@ const WINNERS: Record<string, Body> = {
   "a protection": (tx) => tx.ensure("items"),
 };
 
-const OPTIONS: readonly TransactionOptions[] = [
-  {},
+const OTHER_OPTIONS: readonly TransactionOptions[] = [
   { onConflict: "replace" },
   { isolation: "repeatable-read", onConflict: "replace" },
   { isolation: "repeatable-read", onConflict: "ignore" },
   { isolation: "read-committed" },
 ];
 
-/** In `pnpm test` the options divide the combinations among them. */
-const SHARES = howMany(OPTIONS.length, 1);
+/** In `pnpm test` the other options divide the combinations among them. The defaults always get all. */
+const SHARES = howMany(OTHER_OPTIONS.length, 1);
 
-test.each(OPTIONS)(
+test.each([{}, ...OTHER_OPTIONS])(
   "the result does not depend on when a commit sees the winner, with %j",
   async (options) => {
-    const share = OPTIONS.indexOf(options);
+    const share = OTHER_OPTIONS.indexOf(options);
     let count = 0;
     const run = async (body: Body, winner: Body, seen: Seen) => {
       await reset(one);
@@ -125,7 +124,7 @@ test.each(OPTIONS)(
     for (const [readName, read] of Object.entries(READS)) {
       for (const [writeName, write] of Object.entries(WRITES)) {
         for (const [winnerName, winner] of Object.entries(WINNERS)) {
-          if ((share + count++) % SHARES !== 0) continue;
+          if (share >= 0 && (share + count++) % SHARES !== 0) continue;
           const body: Body = (tx) => [read(tx), write(tx)];
           const { code, here } = await run(body, winner, "before");
           const name = `${readName}, ${writeName}, ${winnerName}`;

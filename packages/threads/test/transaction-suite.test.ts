@@ -1,4 +1,3 @@
-import { someTests } from "@khonsu/properties/how-many";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { describe, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";
@@ -6,7 +5,7 @@ import { storesOf } from "./suite-stores.ts";
 
 describe("two replicas", () => {
   transactionSuite({
-    test: someTests(test, 3, 1),
+    test,
     open: async () => {
       const opener = await SharedKhonsu.open({ maxThreads: 2 });
       return storesOf(await SharedKhonsu.join(opener.handle), opener);

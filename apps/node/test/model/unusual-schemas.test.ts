@@ -1,7 +1,5 @@
 /** Tests names and types that do not pass through Arrow IPC unchanged. None may stop a store (AV-25). */
-
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { someTests } from "@khonsu/properties/how-many";
 import { SqlDatabase, sql } from "@khonsu/sql";
 import {
   type DataType,
@@ -23,7 +21,7 @@ import {
   tableFromArrays,
   Utf8,
 } from "apache-arrow";
-import { afterAll, beforeAll, describe, test as everyTest, expect } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { inMemory, onDisk, oneNode, type Subject, sharedStore, simulatedCluster } from "./subjects.ts";
 
 const MARKED = "\ufeffid";
@@ -56,17 +54,13 @@ const UNUSUAL: readonly DataType[] = [
   dictionaryOf(new Struct([field(MARKED, new Int8()), field(BROKEN, new Int8())])),
 ];
 
-const STORES: [string, () => Promise<Subject>][] = [
+describe.each<[string, () => Promise<Subject>]>([
   ["in memory", inMemory],
   ["on disk", () => onDisk()],
   ["shared by threads", sharedStore],
   ["a simulated cluster", () => simulatedCluster(1)],
   ["a node", () => oneNode(false)],
-];
-
-describe.each(STORES)("%s", (store, open) => {
-  const share = STORES.findIndex(([name]) => name === store);
-  const test = someTests(everyTest, 2, share);
+])("%s", (_, open) => {
   let subject: Subject;
   beforeAll(async () => {
     subject = await open();
@@ -187,7 +181,7 @@ describe.each(STORES)("%s", (store, open) => {
   });
 });
 
-everyTest("SQL keeps a byte order mark in a name, and accepts members without names", async () => {
+test("SQL keeps a byte order mark in a name, and accepts members without names", async () => {
   const subject = await inMemory();
   await subject.store.transact(async (tx) => tx.write("t", numbers({ [MARKED]: [1], id: [5] })), {});
   const result = await sql(subject.store, `select * from t where "${MARKED}" = 1`);
@@ -197,7 +191,7 @@ everyTest("SQL keeps a byte order mark in a name, and accepts members without na
   await subject.close();
 });
 
-everyTest("AV-24: a dictionary is narrow again once the column that has widened it is dropped", async () => {
+test("AV-24: a dictionary is narrow again once the column that has widened it is dropped", async () => {
   const { store, close } = await inMemory();
   const shared = dictionaryOf(new Utf8());
   const Pair = rowType({ id: new Int32(), many: shared, few: shared }, { key: "id" });

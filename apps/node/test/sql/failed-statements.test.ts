@@ -1,10 +1,8 @@
 /** A statement that fails or runs again changes nothing, and its transaction stays usable. */
-
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { BatchTable } from "@khonsu/core/tables";
-import { someTests } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
-import { beforeEach, describe, test as everyTest, expect, vi } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { Engine } from "../../../../packages/sql/src/engine/engine.ts";
 import { oneNode, sharedStore } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
@@ -13,10 +11,7 @@ const STORES = [withSql("threads", await sharedStore()), withSql("a node", await
 const Row = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const VIOLATED = { code: "KHONSU_CONSTRAINT_VIOLATED" };
 
-describe.for(STORES)("$name", (subject) => {
-  const { store, session, run } = subject;
-  const test = someTests(everyTest, STORES.length, STORES.indexOf(subject));
-
+describe.for(STORES)("$name", ({ store, session, run }) => {
   beforeEach(async () => {
     await run("create or replace table t (id int primary key, n int unique)");
     await run("insert into t values (1, 1)");
@@ -167,7 +162,7 @@ describe.for(STORES)("$name", (subject) => {
   });
 });
 
-everyTest.for(["read-committed", "repeatable-read"] as const)(
+test.for(["read-committed", "repeatable-read"] as const)(
   "under %s, a change of another row that was read does not hide a node's violation",
   async (isolation) => {
     const { store, run } = STORES[1]!;
@@ -184,9 +179,7 @@ everyTest.for(["read-committed", "repeatable-read"] as const)(
 const LEVELS = ["read-committed", "serializable"] as const;
 const CASES = STORES.flatMap((subject) => LEVELS.map((isolation) => ({ subject, isolation })));
 
-describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", (each) => {
-  const test = someTests(everyTest, CASES.length, CASES.indexOf(each));
-  const { subject, isolation } = each;
+describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", ({ subject, isolation }) => {
   const { store, run } = subject;
   const writes: Record<string, (tx: TransactionContext, id: number, n: number) => unknown> = {
     row: (tx, id, n) => tx.table("t", Row).upsert({ id, n }),

@@ -1,9 +1,7 @@
 /** The key that SQL infers for an undeclared table restricts nothing. The key of a program does. */
-
 import { rowType } from "@khonsu/core";
-import { someTests } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
-import { describe, test as everyTest, expect } from "vitest";
+import { describe, expect, test } from "vitest";
 import { onDisk, oneNode, sharedStore } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
 
@@ -16,9 +14,7 @@ const Row = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const rows = (...ids: readonly number[]) => Row.toBatch(ids.map((id) => ({ id, n: 0 })));
 const DUPLICATE = { code: expect.stringMatching(/KEY_COLUMN_DUPLICATE|CONSTRAINT_VIOLATED/) };
 
-describe.for(STORES)("$name", (subject) => {
-  const { store, session, run, restart } = subject;
-  const test = someTests(everyTest, STORES.length, STORES.indexOf(subject));
+describe.for(STORES)("$name", ({ store, session, run, restart }) => {
   const write = () => store.transact((tx) => tx.write("t", rows(1, 2, 3)), {});
   const append = () => store.transact((tx) => tx.append("t", rows(1)), {});
   const insert = () => run("insert into t values (1, 0)");
@@ -92,7 +88,7 @@ describe.for(STORES)("$name", (subject) => {
   });
 });
 
-everyTest.for([
+test.for([
   "create index i on k (id)",
   "create unique index i on k (id)",
   "insert into k values (1) on conflict (id) do nothing",

@@ -1,8 +1,6 @@
 /** Statements over a prefix of many small keys, whose rows reach the engine in a few batches. */
-
 import { batchOfRows, parseSchema } from "@khonsu/files/values";
-import { someTests } from "@khonsu/properties/how-many";
-import { beforeAll, describe, test as everyTest, expect } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { onDisk, oneNode, sharedStore } from "../model/subjects.ts";
 import { withSql } from "./stores.ts";
 
@@ -19,11 +17,7 @@ const KEYS = Array.from({ length: 600 }, (_, i) => ({
 }));
 const ROWS = KEYS.flatMap(({ key, rows }) => rows.map((row) => ({ _key: key, ...row })));
 
-describe.for(STORES)("$name", (subject) => {
-  const { store, session, run } = subject;
-  // The node is the slowest store, so it gets the first test, which is the shortest.
-  const test = someTests(everyTest, STORES.length, STORES.indexOf(subject) + 1);
-
+describe.for(STORES)("$name", ({ store, session, run }) => {
   beforeAll(async () => {
     await store.transact((tx) => {
       for (const { key, rows, schema } of KEYS) tx.write(key, batchOfRows(rows, schema));

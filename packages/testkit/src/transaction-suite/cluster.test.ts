@@ -1,9 +1,9 @@
 /**
- * Runs the suite against a cluster of three nodes, where the two clients use different nodes. `pnpm test`
- * runs a third of the cases. `test:long` runs all, and adds a cluster of one node.
+ * Runs the suite against a cluster of three nodes, where the two clients use different nodes. `test:long`
+ * adds a cluster of one node.
  */
 
-import { someOf, someTests } from "@khonsu/properties/how-many";
+import { someOf } from "@khonsu/properties/how-many";
 import { describe, test } from "vitest";
 import { TestCluster } from "../simulator/cluster/test-cluster.ts";
 import { transactionSuite } from "./transaction-suite.ts";
@@ -11,7 +11,7 @@ import { transactionSuite } from "./transaction-suite.ts";
 for (const nodes of someOf([3, 1], 2)) {
   describe(`a cluster of ${nodes}`, () => {
     transactionSuite({
-      test: someTests(test, 3, 0),
+      test,
       open: async () => {
         const cluster = await TestCluster.open({ seed: 7, nodes, shards: 3 });
         const session = (id: number) => cluster.node(id).session();
