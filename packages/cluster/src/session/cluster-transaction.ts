@@ -551,7 +551,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   /**
    * Checks early whether the commit is bound to fail, since something that was read has changed. Only
-   * serializable transactions support this.
+   * serializable transactions support this. A slow transaction's retry may pass despite a change as long as
+   * it has written nothing, because it could then commit at its snapshot (TX-21).
    *
    * @example
    * ```ts
