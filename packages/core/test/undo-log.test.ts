@@ -224,9 +224,12 @@ test("an idle writer keeps fewer records if the rows are wide, however few cells
   await using db = await Khonsu.open();
   await db.transact((tx) => tx.table("wide", Wide).insert({ id: 0, rank: 0 }));
   using _idle = db.begin();
+  using prune = vi.spyOn(UndoLog.prototype, "prune");
   for (let rank = 1; rank < 5000; rank++)
     await db.transact((tx) => tx.table("wide", Wide).update(0, { rank }));
   expect(db.stats().trackedRows).toBeLessThan(2500);
+  // RW-18: each pruning weighs the whole log, so the next one waits until that weight has doubled.
+  expect(prune.mock.calls.length).toBeLessThan(20);
 });
 
 test("an idle writer keeps fewer records if only their old cells are large", async () => {

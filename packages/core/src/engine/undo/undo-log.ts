@@ -121,11 +121,15 @@ export class UndoLog implements ExpiringLog {
     };
     this.#records = [];
     this.#newestByKey = new RecordsByKey();
+    const unweighed = this.#prunedAt;
     for (const record of prunedRecords(records, { ...open, indexes: this.#indexes, exactFrom, summarize })) {
       record.isNewest = true;
       this.add(record);
     }
+    // `add` has subtracted the KiB of these records. They must double too, or wide rows are pruned too often.
+    const kibibytes = unweighed - this.#prunedAt;
     this.#keep(this.#records);
+    this.#prunedAt += kibibytes;
   }
 
   /** Undefined unless records after the snapshot were summarized. */
