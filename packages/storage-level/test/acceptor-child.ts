@@ -1,7 +1,8 @@
 /**
- * The process that `acceptor-crash.test.ts` kills while it writes to acceptor logs. Each write accepts and
- * decides one slot of a group. Every tenth write makes a checkpoint current and trims the log; every other
- * checkpoint gets a file. The process prints "open", and then the group and slot of each acknowledged write.
+ * The process that `acceptor-crash.long.test.ts` kills while it writes to acceptor logs. Each write accepts
+ * and decides one slot of a group. Every tenth write makes a checkpoint current and trims the log; every
+ * other checkpoint gets a file. The process prints "open", and then the group and slot of each acknowledged
+ * write.
  */
 import { writeSync } from "node:fs";
 import type { AcceptorStorage, DurableRecord, Recovered, Slot, WriteId } from "@khonsu/paxos";

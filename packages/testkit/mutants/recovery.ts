@@ -8,20 +8,20 @@ const paxos = (file: string) => `packages/paxos/src/${file}`;
 const inCluster = (file: string, name?: string) => testTrial("cluster", file, name);
 
 const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
-const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.test.ts", "contend for the same keys");
+const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.long.test.ts", "contend for the same keys");
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
-const REPLAYING = inCluster("test/simulated/rescue.test.ts", "TX-46: reads no copy in the source");
-const PARTIAL_COMMITS = inCluster("test/simulated/rescue.test.ts", "every partial commit (seed 2,");
+const REPLAYING = inCluster("test/simulated/rescue.long.test.ts", "TX-46: reads no copy in the source");
+const PARTIAL_COMMITS = inCluster("test/simulated/rescue.long.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
-const CERTIFIED = inCluster("test/simulated/certified-snapshot.test.ts");
-const ENDINGS = "test/simulated/slow-endings.test.ts";
+const CERTIFIED = inCluster("test/simulated/certified-snapshot.long.test.ts");
+const ENDINGS = "test/simulated/slow-endings.long.test.ts";
 const NEWER_KEYS = inCluster("src/shard/versions.test.ts");
 const SLOW = "test/simulated/slow-transactions.long.test.ts";
 const STARVATION = "test/simulated/starvation.long.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
-const COPY_MEMORY = "test/simulated/migration-memory.test.ts";
+const COPY_MEMORY = "test/simulated/migration-memory.long.test.ts";
 const TAKEOVER = inCluster("src/replica/sliced-apply.long.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
@@ -67,7 +67,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-21-never-one-range",
-    trial: inCluster("test/simulated/certified-snapshot.test.ts", "four busy ranges"),
+    trial: inCluster("test/simulated/certified-snapshot.long.test.ts", "four busy ranges"),
     description: "Busy ranges are certified one by one, however often that fails.",
     file: cluster("session/certified-snapshot.ts"),
     search: "attempt > NARROW_ATTEMPTS_MAX",
@@ -212,7 +212,10 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-47-no-lease",
-    trial: inCluster("test/simulated/rescue.test.ts", "keeps its snapshot while the working shards continue"),
+    trial: inCluster(
+      "test/simulated/rescue.long.test.ts",
+      "keeps its snapshot while the working shards continue",
+    ),
     description: "The working shards purge the snapshot of a rescue.",
     file: cluster("session/lease-renewal.ts"),
     search: "only ?? ",

@@ -4,7 +4,8 @@ import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mu
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
-const transferTrial = (name: string) => testTrial("cluster", "test/simulated/transferred-rows.test.ts", name);
+const transferTrial = (name: string) =>
+  testTrial("cluster", "test/simulated/transferred-rows.long.test.ts", name);
 
 const mutants: readonly Mutant[] = [
   {

@@ -2,9 +2,9 @@
  * Runs the test suite for all stores on remote clients. Each client is connected to another node over a real
  * socket. The cluster is opened once, and each case begins without keys.
  */
-import type { ClusterSession } from "@khonsu/cluster";
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { afterAll, beforeAll, describe, test } from "vitest";
+import { deleteAll } from "../../testkit/src/transaction-suite/steps.ts";
 import { connectCluster as connectFromBrowser } from "../src/browser.ts";
 import type { ClusterClient } from "../src/index.ts";
 import { MemoryCluster } from "./helpers/memory-cluster.ts";
@@ -36,12 +36,5 @@ for (const [kind, connect] of kinds) {
         return { first: first!, second: second!, settle: (promise) => promise, close: async () => {} };
       },
     });
-  });
-}
-
-/** Deletes all keys, so that later transactions see none. */
-async function deleteAll(session: ClusterSession): Promise<void> {
-  await session.transact(async (tx) => {
-    for await (const [key] of tx.scan({})) tx.delete(key);
   });
 }

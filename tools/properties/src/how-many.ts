@@ -1,6 +1,7 @@
 /**
  * Chooses how much work a test does. `pnpm test` uses the small amount, so that it is quick. `pnpm test:long`
- * runs the files that import this module again, with the large amount.
+ * runs the files that import this module with the large amount. CI runs those of `.ci/long-files.txt` with
+ * the small one.
  */
 export const isLong = process.env.KHONSU_LONG === "1";
 

@@ -4,11 +4,11 @@
  * these files are short and take long. At the end of a run, one of them would keep a single core busy while
  * the others idle.
  *
- * Only files that force garbage collections come before those. A collection takes time in proportion to the
+ * Files that force garbage collections come before those. A collection takes time in proportion to the
  * heap, which grows with every file that a worker has loaded.
  *
- * Files with an environment of their own come last. Each replaces a worker, whose successor would have to
- * load and compile all modules again.
+ * Files with an environment of their own precede all. Each replaces a worker, which costs least while that
+ * has loaded nothing.
  */
 import { readFileSync } from "node:fs";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
@@ -28,7 +28,7 @@ export class SlowFirst extends BaseSequencer {
 }
 
 function rankOf(source: string): number {
-  if (OWN_ENVIRONMENT.test(source)) return 2;
+  if (OWN_ENVIRONMENT.test(source)) return -2;
   if (COLLECTS_GARBAGE.test(source)) return -1;
   return TAKES_LONG.test(source) ? 0 : 1;
 }

@@ -7,6 +7,7 @@
 import { transactionSuite } from "@khonsu/testkit/transaction-suite";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";
 import { afterAll, beforeAll, describe, test } from "vitest";
+import { deleteAll } from "../../../../packages/testkit/src/transaction-suite/steps.ts";
 import { CALM } from "../node/calm.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { ProcessCluster } from "./process-cluster.ts";
@@ -40,7 +41,7 @@ for (const [name, open] of CLUSTERS) {
     });
 
     // The cases count attempts, and a stalled disk adds one. Only a case that can have met a timeout is
-    // repeated. Under virtual time, `cluster.test.ts` of the testkit runs each case once.
+    // repeated. Under virtual time, `cluster.long.test.ts` of the testkit runs each case once.
     let mayHaveTimedOut = false;
     transactionSuite({
       test: (title, run) =>
@@ -49,7 +50,7 @@ for (const [name, open] of CLUSTERS) {
           return run().catch((error) => (mayHaveTimedOut ? run() : Promise.reject(error)));
         }),
       open: async () => {
-        await empty(clients[2]!);
+        await deleteAll(clients[2]!);
         return {
           first: clients[0]!.session(),
           second: clients[1]!.session(),
@@ -63,12 +64,5 @@ for (const [name, open] of CLUSTERS) {
         };
       },
     });
-  });
-}
-
-/** Deletes all keys. Every transaction that begins later sees no keys. */
-async function empty(client: ClusterClient): Promise<void> {
-  await client.transact(async (tx) => {
-    for await (const [key] of tx.scan({})) tx.delete(key);
   });
 }

@@ -1,14 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { type Mutant, replaceOnce } from "./mutant.ts";
+import { type Mutant, replaceOnce, trialFor } from "./mutant.ts";
 import { loadSuite, suiteNames } from "./suites.ts";
 import { runTrial } from "./trial.ts";
 import { WorkspaceCopy } from "./workspace-copy.ts";
 
 const repository = join(import.meta.dirname, "..", "..", "..", "..");
+const testFiles = globSync("packages/*/{src,test}/**/*.test.ts", { cwd: repository });
 
 /** The linter's report of syntax errors and undeclared names in these files. Empty if there are none. */
 function lint(files: ReadonlyMap<string, string>): string {
@@ -36,6 +37,23 @@ describe("mutants", () => {
   test.each(suiteNames)("every mutant of %s has a unique name", async (name) => {
     const { mutants } = await loadSuite(name);
     expect(new Set(mutants.map((mutant) => mutant.name)).size).toBe(mutants.length);
+  });
+
+  // Vitest ignores a filter without files if another one has some.
+  test.each(suiteNames)("the test files that the trials of %s name exist", async (name) => {
+    const { mutants, trial } = await loadSuite(name);
+    const trials = mutants.map((mutant) => trialFor(trial, mutant));
+    const runs = trials.flatMap((each) =>
+      each.kind === "command" ? each.command.join(" ").split(" && ") : [],
+    );
+    const missing = [...new Set(runs)].flatMap((run) => {
+      const [, root, args = ""] = /--root (\S+) (.*)/.exec(run) ?? [];
+      const filters = args.match(/(?<!\S)[\w/.-]+\.test\b/g) ?? [];
+      return filters.filter(
+        (filter) => !testFiles.some((file) => file.startsWith(`${root}/`) && file.includes(filter)),
+      );
+    });
+    expect(missing).toEqual([]);
   });
 
   // One test for all suites, since each start of the linter takes as long as its work on a suite.

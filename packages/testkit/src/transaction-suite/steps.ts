@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { TransactionContext } from "@khonsu/core";
 import { one, valueIn } from "./batches.ts";
-import type { SuiteStores, SuiteTransactOptions } from "./store.ts";
+import type { SuiteStore, SuiteStores, SuiteTransactOptions } from "./store.ts";
 
 export type Case = (stores: SuiteStores) => Promise<void>;
 
@@ -42,3 +42,10 @@ export const setUp = (stores: SuiteStores, values: Readonly<Record<string, numbe
   run(stores, (tx) => {
     for (const [key, value] of Object.entries(values)) tx.write(key, one(value));
   });
+
+/** Empties a store that the cases share. */
+export async function deleteAll(store: SuiteStore): Promise<void> {
+  await store.transact(async (tx) => {
+    for (const key of await keysOf(tx, {})) tx.delete(key);
+  });
+}

@@ -107,7 +107,7 @@ const OTHER_OPTIONS: readonly TransactionOptions[] = [
   { isolation: "read-committed" },
 ];
 
-/** In `pnpm test` the other options divide the combinations among them. The defaults always get all. */
+/** In the small size the other options divide the combinations among them. The defaults get all. */
 const SHARES = howMany(OTHER_OPTIONS.length, 1);
 
 test.each([{}, ...OTHER_OPTIONS])(

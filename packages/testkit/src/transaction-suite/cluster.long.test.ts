@@ -1,6 +1,6 @@
 /**
- * Runs the suite against a cluster of three nodes, where the two clients use different nodes. `test:long`
- * adds a cluster of one node.
+ * Runs each case of the suite on a new cluster of three nodes, where the two clients use different nodes. The
+ * large size adds a cluster of one node.
  */
 
 import { someOf } from "@khonsu/properties/how-many";
