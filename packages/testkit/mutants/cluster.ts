@@ -234,7 +234,7 @@ const CLIENTS: readonly Mutant[] = [
     name: "tx-34-seen-in-part",
     description:
       "A reader without a majority reads each shard at its own safe timestamp, regardless of the others.",
-    file: cluster("session/stale-snapshot.ts"),
+    file: cluster("session/snapshots/stale-snapshot.ts"),
     search: "if (owners.size === 1 || ",
     replace: "if (owners.size >= 1 || ",
     profile: "nearby",
@@ -250,7 +250,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-36-session-goes-back",
     description: "A reader without a majority accepts data older than its session has seen.",
-    file: cluster("session/stale-snapshot.ts"),
+    file: cluster("session/snapshots/stale-snapshot.ts"),
     search: "response.upTo < Math.max(",
     replace: "response.upTo < Math.min(0, ",
     profile: "nearby",

@@ -156,7 +156,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-14-own-times",
     description: "Shards are read at their own times although a migration has brought later commits.",
-    file: cluster("session/stale-snapshot.ts"),
+    file: cluster("session/snapshots/stale-snapshot.ts"),
     search: "round >= ROUNDS_MAX || lowest < takenIn(responses)",
     replace: "round >= ROUNDS_MAX",
   },

@@ -12,7 +12,7 @@ const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.long.test.ts", "
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
 const REPLAYING = inCluster("test/simulated/rescue.long.test.ts", "TX-46: reads no copy in the source");
 const PARTIAL_COMMITS = inCluster("test/simulated/rescue.long.test.ts", "every partial commit (seed 2,");
-const REPORT = inCluster("src/session/rescue-report.test.ts");
+const REPORT = inCluster("src/session/snapshots/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
 const CERTIFIED = inCluster("test/simulated/certified-snapshot.long.test.ts");
@@ -45,7 +45,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-21-certified-in-any-shard",
     trial: CERTIFIED,
     description: "A certified snapshot also covers reads in other shards.",
-    file: cluster("session/certified-reads.ts"),
+    file: cluster("session/snapshots/certified-reads.ts"),
     search: "certified.shards.includes(shard)",
     replace: "true",
   },
@@ -53,7 +53,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-21-certified-above-range",
     trial: CERTIFIED,
     description: "A certified snapshot also covers keys above its range.",
-    file: cluster("session/certified-reads.ts"),
+    file: cluster("session/snapshots/certified-reads.ts"),
     search: " && endsWithin(read, range)",
     replace: "",
   },
@@ -61,7 +61,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-21-snapshot-not-certified",
     trial: CERTIFIED,
     description: "The snapshot of a slow reader is taken without locks on its range.",
-    file: cluster("session/certified-snapshot.ts"),
+    file: cluster("session/snapshots/certified-snapshot.ts"),
     search: "owners.includes(part.shard)",
     replace: "false",
   },
@@ -69,7 +69,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-21-never-one-range",
     trial: inCluster("test/simulated/certified-snapshot.long.test.ts", "four busy ranges"),
     description: "Busy ranges are certified one by one, however often that fails.",
-    file: cluster("session/certified-snapshot.ts"),
+    file: cluster("session/snapshots/certified-snapshot.ts"),
     search: "attempt > NARROW_ATTEMPTS_MAX",
     replace: "false",
   },
@@ -190,7 +190,7 @@ const mutants: readonly Mutant[] = [
     name: "sh-23-replay-skipped",
     trial: REPLAYING,
     description: "A rescue reads an older copy of the keys of a shard that is replaying.",
-    file: cluster("session/stale-snapshot.ts"),
+    file: cluster("session/snapshots/stale-snapshot.ts"),
     search: "error.message.includes(REPLAYING)",
     replace: "error.message === REPLAYING",
   },
@@ -217,7 +217,7 @@ const mutants: readonly Mutant[] = [
       "keeps its snapshot while the working shards continue",
     ),
     description: "The working shards purge the snapshot of a rescue.",
-    file: cluster("session/lease-renewal.ts"),
+    file: cluster("session/snapshots/lease-renewal.ts"),
     search: "only ?? ",
     replace: "only?.slice(0, 0) ?? ",
   },
@@ -225,7 +225,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-48-partial-unreported",
     trial: REPORT,
     description: "A commit that a survivor never received is not reported.",
-    file: cluster("session/rescue-report.ts"),
+    file: cluster("session/snapshots/rescue-report.ts"),
     search: "if (match >= 0) completed",
     replace: "if (match >= -1) completed",
   },
@@ -233,7 +233,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-48-completed-reported",
     trial: REPORT,
     description: "A commit that the rescue has completed is reported as partial.",
-    file: cluster("session/rescue-report.ts"),
+    file: cluster("session/snapshots/rescue-report.ts"),
     search: "completed.indexOf(timestamp)",
     replace: "-1",
   },

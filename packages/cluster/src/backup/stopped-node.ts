@@ -16,7 +16,7 @@ import type { Consensus, LogApplication, ReplicaStart } from "../ports/consensus
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { Placement } from "../ports/placement.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
-import { isReadIn, type Reached, rescueParts } from "../session/rescue-parts.ts";
+import { isReadIn, type Reached, rescueParts } from "../session/snapshots/rescue-parts.ts";
 
 export interface StoppedNodeOptions {
   /** The text of the node's `RecordStore`. */

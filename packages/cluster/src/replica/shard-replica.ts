@@ -349,7 +349,7 @@ export class ShardReplica {
     if (indexed !== undefined) await indexed;
     let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };
-    // A client that reads at a snapshot after a read index renews its lease (`session/lease-renewal.ts`).
+    // A client that reads at a snapshot after a read index renews its lease (`lease-renewal.ts`).
     if (isFresh && time.kind === "exact" && at >= log.machine.versions.gcThreshold)
       this.leases.renew(at, runtime.now());
     const begunAt = log.machine.clock;

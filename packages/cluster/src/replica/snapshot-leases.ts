@@ -6,10 +6,7 @@
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 
-/**
- * How long a lease lasts, in milliseconds. Several renewals (`session/lease-renewal.ts`) may be lost in that
- * time.
- */
+/** How long a lease lasts, in milliseconds. Several renewals (`lease-renewal.ts`) may be lost meanwhile. */
 export const LEASE_MS = 20_000;
 /** The maximum number of snapshots with a lease. Further ones get none. */
 const LEASES_MAX = 4096;

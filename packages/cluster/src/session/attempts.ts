@@ -13,12 +13,12 @@ import { footprintOf } from "../locks/lock-names.ts";
 import { type LockResponse, WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
-import { certifySnapshot } from "./certified-snapshot.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
 import { Prefetch, prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
+import { certifySnapshot } from "./snapshots/certified-snapshot.ts";
 
 /** The options of the embedded store without `deferrable`, which `consistency` replaces. */
 export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOptions, "deferrable">;

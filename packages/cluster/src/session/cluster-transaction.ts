@@ -50,7 +50,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
 import { isPresent } from "./read-log.ts";
-import type { RescueReport } from "./rescue-report.ts";
+import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { ownHead, ownValue } from "./tables/own-head.ts";

@@ -12,12 +12,12 @@ import type { ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { ESTIMATED_BYTES_MIN, type MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { isWithinCertified } from "./certified-reads.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
 import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { SeenTimes } from "./seen-times.ts";
+import { isWithinCertified } from "./snapshots/certified-reads.ts";
 
 /** Whether a remote client has a connection to any node. */
 export interface ConnectionState {

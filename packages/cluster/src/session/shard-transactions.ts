@@ -17,7 +17,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { reportedVersion, versionOfShard } from "./feature-versions.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
-import { snapshotBaseline } from "./snapshot-baseline.ts";
+import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
 import {
   applyIntent,
   defaultKeyStep,

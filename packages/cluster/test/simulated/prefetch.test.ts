@@ -11,7 +11,7 @@ import { batchTableOf } from "@khonsu/core/tables";
 import { Float64, Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
-import { RENEWED_FROM_MS } from "../../src/session/lease-renewal.ts";
+import { RENEWED_FROM_MS } from "../../src/session/snapshots/lease-renewal.ts";
 
 const Counter = rowType({ id: new Int32(), count: new Int32() }, { key: "id" });
 const keyMap = new KeyMap({ shardCount: 2 });

@@ -6,14 +6,14 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import type { AbortScope } from "@khonsu/core/transactions";
-import { ClusterError } from "../errors.ts";
-import { byCodeUnits } from "../shard/transaction.ts";
-import { backoff, pause } from "../time/pause.ts";
+import { ClusterError } from "../../errors.ts";
+import { byCodeUnits } from "../../shard/transaction.ts";
+import { backoff, pause } from "../../time/pause.ts";
+import { type CertifiedSnapshot, KeysMoved } from "../cluster-state.ts";
+import { partOf, shardsWithKeys } from "../parts.ts";
+import type { ReadLog } from "../read-log.ts";
+import type { SessionHost } from "../session-host.ts";
 import { endsWithin, rangesOf } from "./certified-reads.ts";
-import { type CertifiedSnapshot, KeysMoved } from "./cluster-state.ts";
-import { partOf, shardsWithKeys } from "./parts.ts";
-import type { ReadLog } from "./read-log.ts";
-import type { SessionHost } from "./session-host.ts";
 
 /** A refusal names one range, and a shard holds back the writers of a range only after two refusals. */
 const ATTEMPTS_MAX = 16;

@@ -4,13 +4,13 @@
  */
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import { ClusterError } from "../errors.ts";
-import { REPLAYING, type ServedResponse, type ShardRequest } from "../ports/messages.ts";
-import type { KeyTable } from "../ports/placement.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import { UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "../time/time-format.ts";
-import { type Part, shardsWithKeys } from "./parts.ts";
-import type { SeenTimes } from "./seen-times.ts";
+import { ClusterError } from "../../errors.ts";
+import { REPLAYING, type ServedResponse, type ShardRequest } from "../../ports/messages.ts";
+import type { KeyTable } from "../../ports/placement.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import { UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "../../time/time-format.ts";
+import { type Part, shardsWithKeys } from "../parts.ts";
+import type { SeenTimes } from "../seen-times.ts";
 
 export interface StaleSnapshot {
   /** By shard; undefined for a shard without a reachable replica. */

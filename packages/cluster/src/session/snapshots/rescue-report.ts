@@ -1,9 +1,9 @@
 /** TX-48: the commits of which a rescue shows only a part, or may do so. All others are whole or absent. */
 import { compareTransactionIds } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { PreparedSummary, SharedWith } from "../ports/messages.ts";
-import type { AssumedOutcome } from "../shard/rescue.ts";
-import type { ReadResponse } from "./first-reads.ts";
+import type { PreparedSummary, SharedWith } from "../../ports/messages.ts";
+import type { AssumedOutcome } from "../../shard/rescue.ts";
+import type { ReadResponse } from "../first-reads.ts";
 import { isReadIn, type MigratedKeys, type RescueParts } from "./rescue-parts.ts";
 
 export interface RescuedShard {

@@ -7,10 +7,10 @@ import { altersWrite } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClientRows } from "@khonsu/core/tables";
 import { keysIn, toBatch } from "@khonsu/core/values";
-import { ClusterError } from "../errors.ts";
-import type { RowsRead } from "../shard/transaction.ts";
-import type { ClusterState } from "./cluster-state.ts";
-import { onlyRowsOf, rowStepOf, type WriteIntent } from "./write-intent.ts";
+import { ClusterError } from "../../errors.ts";
+import type { RowsRead } from "../../shard/transaction.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { onlyRowsOf, rowStepOf, type WriteIntent } from "../write-intent.ts";
 
 /** More keys might not fit into a message. */
 const CHECKED_ROWS_MAX = 4096;

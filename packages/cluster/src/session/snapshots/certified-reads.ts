@@ -1,7 +1,7 @@
 /** Compares the reads of a transaction with the ranges of its certified snapshot (TX-21). */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { ClusterState } from "./cluster-state.ts";
-import type { ReadLog } from "./read-log.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import type { ReadLog } from "../read-log.ts";
 
 /** Whether the transaction has read only what was certified for its snapshot. */
 export function isWithinCertified(state: ClusterState): boolean {

@@ -4,12 +4,12 @@
  */
 import { type TransactionId, TransactionMap } from "@khonsu/2pc";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import { ClusterError } from "../errors.ts";
-import type { KnownOutcome, PreparedSummary, RescueFacts } from "../ports/messages.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import type { ReadRequest } from "../shard/read.ts";
+import { ClusterError } from "../../errors.ts";
+import type { KnownOutcome, PreparedSummary, RescueFacts } from "../../ports/messages.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import type { ReadRequest } from "../../shard/read.ts";
+import { type Part, shardsWithKeys } from "../parts.ts";
 import { type RenewalOptions, renewLease } from "./lease-renewal.ts";
-import { type Part, shardsWithKeys } from "./parts.ts";
 import { isReadIn, partsWithin, rescueParts } from "./rescue-parts.ts";
 import { type RescuedShard, RescueReport } from "./rescue-report.ts";
 import { checkedAge, fetchSafeTimestamp, type StaleSnapshot } from "./stale-snapshot.ts";

@@ -1,9 +1,9 @@
 /** Tests where a rescue reads keys that have moved more than once (SH-23). */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import { KeyMap } from "../placement/key-map.ts";
-import type { HeldKeys } from "../ports/messages.ts";
-import { holds } from "./parts.ts";
+import { KeyMap } from "../../placement/key-map.ts";
+import type { HeldKeys } from "../../ports/messages.ts";
+import { holds } from "../parts.ts";
 import { rescueParts } from "./rescue-parts.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;

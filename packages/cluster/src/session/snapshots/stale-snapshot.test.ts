@@ -2,10 +2,10 @@
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
-import { ClusterError } from "../errors.ts";
-import { KeyMap } from "../placement/key-map.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import { SeenTimes } from "./seen-times.ts";
+import { ClusterError } from "../../errors.ts";
+import { KeyMap } from "../../placement/key-map.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import { SeenTimes } from "../seen-times.ts";
 import { takeStaleSnapshot } from "./stale-snapshot.ts";
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;

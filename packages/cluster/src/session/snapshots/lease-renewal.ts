@@ -7,10 +7,10 @@
 
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import { jittered } from "../time/pause.ts";
-import { readNothing } from "./empty-read.ts";
-import { partitionedBy, partOf, shardsWithKeys } from "./parts.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import { jittered } from "../../time/pause.ts";
+import { readNothing } from "../empty-read.ts";
+import { partitionedBy, partOf, shardsWithKeys } from "../parts.ts";
 
 /** A transaction that is still reading at this age gets a lease, in milliseconds. */
 export const RENEWED_FROM_MS = 5000;
