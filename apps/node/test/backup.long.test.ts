@@ -9,6 +9,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { columnsOf, schemas } from "../../../packages/files/test/random-rows.ts";
+import { clientOf } from "../src/client/embedded-store.ts";
 import type { StoreClient } from "../src/client/store-client.ts";
 import { backUp, restore } from "../src/client/transfer/backup.ts";
 import { createProgress } from "../src/progress.ts";
@@ -21,15 +22,6 @@ const directory = new TemporaryDirectory("khonsu-backup-");
 afterAll(() => directory[Symbol.dispose]());
 const place = (name: string) => join(directory.path, name);
 const quiet = createProgress(true);
-
-function clientOf(db: Khonsu): StoreClient {
-  return {
-    begin: (options) => db.begin(options),
-    transact: (body, options) => db.transact(body, options),
-    watch: (options) => db.watch(options),
-    [Symbol.asyncDispose]: () => db.close(),
-  };
-}
 
 /** The whole content of a store, as bytes. */
 function contents(db: Khonsu): Promise<[string, string][]> {

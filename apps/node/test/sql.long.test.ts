@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { Khonsu } from "@khonsu/core";
 import { batchOfRows, rowsOf } from "@khonsu/files/values";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { clientOf } from "../src/client/embedded-store.ts";
 import { NodeTransaction, runOnNode } from "../src/client/sql/node-statements.ts";
 import { runPrompt } from "../src/client/sql/prompt.ts";
 import { openShell } from "../src/client/sql/shell.ts";
@@ -88,12 +89,7 @@ test("the prompt continues after an error, and a statement may take several line
   process.env.KHONSU_HOME = home.path;
   const db = await Khonsu.open();
   await db.transact((tx) => tx.write("t", batchOfRows([{ id: 1 }])));
-  const store = {
-    begin: db.begin.bind(db),
-    transact: db.transact.bind(db),
-    watch: db.watch.bind(db),
-    [Symbol.asyncDispose]: () => db.close(),
-  };
+  const store = clientOf(db);
   await using shell = await openShell(store, { address: [], output: "-", isolation: "serializable" });
   const input = new PassThrough();
   const output = new PassThrough();

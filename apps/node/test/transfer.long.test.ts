@@ -21,6 +21,7 @@ import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/v
 import { type RecordBatch, RecordBatchFileWriter, Schema } from "apache-arrow";
 import fc from "fast-check";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { clientOf } from "../src/client/embedded-store.ts";
 import type { ClientTransactOptions, StoreClient } from "../src/client/store-client.ts";
 import { backUp } from "../src/client/transfer/backup.ts";
 import { exportToDirectory } from "../src/client/transfer/export-directory.ts";
@@ -42,15 +43,6 @@ beforeEach(async () => {
   db = await Khonsu.open();
   store = clientOf(db);
 });
-
-function clientOf(db: Khonsu): StoreClient {
-  return {
-    begin: (options) => db.begin(options),
-    transact: (body, options) => db.transact(body, options),
-    watch: (options) => db.watch(options),
-    [Symbol.asyncDispose]: () => db.close(),
-  };
-}
 
 /**
  * A client that fails at its n-th transaction, either before it runs or after its commit, so that the caller

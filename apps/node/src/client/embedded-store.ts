@@ -17,6 +17,11 @@ export async function openEmbedded(
     await storage.close();
     throw error;
   });
+  return clientOf(db);
+}
+
+/** Disposing of the client closes the store. */
+export function clientOf(db: Khonsu): StoreClient {
   return {
     begin: (options) => db.begin(options),
     transact: (body, options) => db.transact(body, options),
