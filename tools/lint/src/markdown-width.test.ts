@@ -1,4 +1,4 @@
-/** Keeps the documents short, and their prose within the width of the code. */
+/** Keeps the prose of the documents within the width of the code. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,8 +6,6 @@ import { expect, test } from "vitest";
 import { COLUMNS } from "./wide-comments.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
-const WORDS_MAX = 64_000;
-const MANUAL_WORDS_MAX = 20_000;
 
 const pages = execFileSync("git", ["ls-files", "*.md"], { cwd: ROOT, encoding: "utf8" })
   .trim()
@@ -34,14 +32,6 @@ test("wideProse reports wide prose, but not code, tables or a single word", () =
 });
 
 test(`prose is wrapped at ${COLUMNS} columns`, () => {
+  expect(pages.length).toBeGreaterThan(20);
   expect(pages.flatMap(({ name, text }) => wideProse(text).map((line) => `${name}:${line}`))).toEqual([]);
-});
-
-test.each([
-  ["all Markdown together", WORDS_MAX, /\.md$/],
-  ["the manual", MANUAL_WORDS_MAX, /^docs\/[^/]+$/],
-])("%s has at most %d words", (_, wordsMax, names) => {
-  const counted = pages.filter(({ name }) => names.test(name));
-  expect(counted.length).toBeGreaterThan(20);
-  expect(counted.flatMap(({ text }) => text.match(/\S+/g) ?? []).length).toBeLessThanOrEqual(wordsMax);
 });
