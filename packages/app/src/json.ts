@@ -3,9 +3,9 @@
  * with `$`, such as `{"$bigint":"7"}`. Ordinary JSON therefore means what it says, and curl can send it.
  * Stored outcomes have this format too, so a tag never changes its meaning.
  */
-import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
+import { isDate, isFloat32Array, isRecordBatch, isTable, isUint8Array } from "@khonsu/core/internal";
 import { decodeForeign, encodeBatches, toRecordBatch } from "@khonsu/core/values";
-import { RecordBatch, Table } from "apache-arrow";
+import { Table } from "apache-arrow";
 
 /** Ends cycles, and keeps deep input from exhausting the stack. */
 const DEPTH_MAX = 64;
@@ -46,8 +46,8 @@ function encodeObject(value: object, depth: number): unknown {
   if (isDate(value)) return { $date: value.toISOString() };
   if (isUint8Array(value)) return { $bytes: toBase64(value) };
   if (isFloat32Array(value)) return { $vector: encode([...value], depth) };
-  if (RecordBatch.isRecordBatch(value)) return { $batch: toBase64(encodeBatches([toRecordBatch(value)])) };
-  if (Table.isTable(value)) return { $table: toBase64(encodeBatches([toRecordBatch(value)])) };
+  if (isRecordBatch(value)) return { $batch: toBase64(encodeBatches([toRecordBatch(value)])) };
+  if (isTable(value)) return { $table: toBase64(encodeBatches([toRecordBatch(value)])) };
   if ("toJSON" in value && typeof value.toJSON === "function") return encode(value.toJSON(), depth);
   // The contents of maps, promises, errors and the like are not properties, and would be lost silently.
   const kind = Object.prototype.toString.call(value);

@@ -41,6 +41,7 @@ export {
   plainKeyName,
 } from "./row-codec/composite-key.ts";
 export type { BoundOf } from "./row-codec/index-values.ts";
+export { ownRowType } from "./row-codec/own-row-type.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   decodeTableChange,

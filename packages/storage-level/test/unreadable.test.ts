@@ -33,16 +33,14 @@ test.each([
   ["text", () => new foreign.Utf8(), "a"],
   ["lists", () => new foreign.List(new foreign.Field("item", new foreign.Int32(), true)), [1]],
   ["categories", () => new foreign.Dictionary(new foreign.Utf8(), new foreign.Int8()), "a"],
-])("the storage refuses unconverted %s of another copy of apache-arrow", async (_, type, value) => {
+])("the storage converts %s of another copy of apache-arrow", async (_, type, value) => {
   const chunks = new foreign.Table({ a: foreign.vectorFromArray([value], type()) }).batches;
   const storage = await LevelStorage.open(root);
   const mutations = [{ kind: "put" as const, key: "t", chunks }];
-  await expect(storage.write([{ timestamp: 1 as CommitTimestamp, mutations }])).rejects.toMatchObject({
-    code: "KHONSU_STORAGE_FAILED",
-  });
+  await storage.write([{ timestamp: 1 as CommitTimestamp, mutations }]);
   await storage.close();
   await using db = await open(root);
-  expect(await contentsOf(db)).toEqual({});
+  expect(await contentsOf(db)).toEqual({ t: JSON.stringify([{ a: value }]) });
 });
 
 test("every way into a store converts the types of another copy of apache-arrow", async () => {

@@ -28,6 +28,7 @@ import {
   type ListOptions,
   type LoadOptions,
   loadRows,
+  ownRowType,
   type SomeRowType,
   strictDefineOf,
   type TableChange,
@@ -363,7 +364,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   ): ClusterTable<Row, string, unknown> {
     this.#state.checkUsable(this.#scope);
     checkKey(key);
-    return new ClusterTable(this.#state, this.#scope, key, type, rowPolicy(this.#state.policy, options));
+    const own = type && ownRowType(type);
+    return new ClusterTable(this.#state, this.#scope, key, own, rowPolicy(this.#state.policy, options));
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
  * Replaces types of another copy of apache-arrow by types of this copy. A process has two copies if, for
- * example, the application loads Arrow with `require` and Khonsu loads it with `import`. From version 21.2
- * on, copies recognise each other's batches, but not each other's types.
+ * example, an app runs in the command, which bundles its own. The visitors of apache-arrow skip a type of
+ * another copy without an error, so its writer would write nothing and its vectors would read null.
  */
 import {
   Binary,
@@ -50,7 +50,11 @@ function isForeign(type: DataType, depth = 0): boolean {
 
 /** Whether the schema or any column has a foreign type. A column carries its own type object. */
 export function isForeignBatch({ schema, data }: RecordBatch): boolean {
-  return schema.fields.some(({ type }) => isForeign(type)) || data.children.some((c) => isForeignData(c, 0));
+  return (
+    !(data.type instanceof DataType) ||
+    schema.fields.some(({ type }) => isForeign(type)) ||
+    data.children.some((column) => isForeignData(column, 0))
+  );
 }
 
 function isForeignData(data: Data | undefined, depth: number): boolean {
@@ -67,7 +71,8 @@ function isForeignData(data: Data | undefined, depth: number): boolean {
  * @internal
  */
 export function ownSchema(schema: Schema): Schema {
-  return schema.fields.some(({ type }) => isForeign(type)) ? adoptSchema(schema) : schema;
+  const isOwn = schema instanceof Schema && !schema.fields.some(({ type }) => isForeign(type));
+  return isOwn ? schema : adoptSchema(schema);
 }
 
 /**

@@ -2,8 +2,9 @@
  * Combines several batches of one schema into one contiguous batch. Their schema objects may differ in
  * dictionary ids and in the names of list items. The result has the schema object of the first batch.
  */
-import { type Data, makeData, RecordBatch, type Schema, Struct } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
+import { batchOf, type Model } from "./batch-like.ts";
 import { type DictionaryPolicy, planDictionaries, reducesSome } from "./dictionaries/dictionary-plan.ts";
 import {
   declaredSchema,
@@ -14,9 +15,9 @@ import {
 import { gatherColumns } from "./gather.ts";
 import type { RowRange } from "./ranges.ts";
 import { wholeRanges } from "./ranges.ts";
+import { ownBatch } from "./retype.ts";
 
-/** The properties that a new batch inherits from another one. */
-export type Model = Pick<RecordBatch, "schema" | "metadata">;
+export type { Model };
 
 /**
  * All rows of all batches in order, in one batch.
@@ -28,7 +29,7 @@ export type Model = Pick<RecordBatch, "schema" | "metadata">;
  * their type
  */
 export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
-  const combined = concatWidening(batches);
+  const combined = concatWidening(batches.map(ownBatch));
   const { schema } = batches[0]!;
   if (!hasDictionaries(schema) || haveSameIndexTypes(schema, combined.schema)) return combined;
   throw new KhonsuError(
@@ -102,11 +103,4 @@ export function gatherAll(
 ): RecordBatch {
   const filled = batches.filter((batch) => batch.numRows > 0);
   return gatherRows(model, filled, wholeRanges(filled.map((batch) => batch.data)), dictionaries);
-}
-
-/** A batch of finished columns that carries the metadata of `model`. */
-export function batchOf(model: Model, schema: Schema, columns: Data[]): RecordBatch {
-  const length = columns[0]?.length ?? 0;
-  const data = makeData({ type: new Struct(schema.fields), length, nullCount: 0, children: columns });
-  return new RecordBatch(schema, data, model.metadata);
 }

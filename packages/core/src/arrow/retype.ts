@@ -7,8 +7,11 @@
  *   `instanceof`, and the IPC writer would write nothing for it, without an error.
  */
 import { Data, type DataType, type Dictionary, type RecordBatch, type Schema, Vector } from "apache-arrow";
-import { batchOf } from "./concat.ts";
-import { childTypes } from "./layout.ts";
+import { isKhonsuError } from "../errors.ts";
+import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
+import { batchOf } from "./batch-like.ts";
+import { invalid } from "./checks/check-batch.ts";
+import { childTypes, layoutOf } from "./layout.ts";
 
 /**
  * The rows of the batch under `schema`, which they must fit: the batch itself if its types are those of the
@@ -27,9 +30,34 @@ export function retypeBatch(batch: RecordBatch, model: Pick<RecordBatch, "schema
 
 const adoptedDictionaries = new WeakMap<Vector, Vector>();
 
-/** Wraps a batch from another copy of apache-arrow as a batch of this copy, over the same buffers. */
-export function adoptBatch(batch: RecordBatch, schema: Schema): RecordBatch {
-  return withSchema(batch, schema, adoptDictionary);
+/**
+ * The batch itself, or one of this copy of apache-arrow over the same buffers if any part of it comes from
+ * another copy (AV-4).
+ *
+ * @throws KhonsuError `KHONSU_INVALID_BATCH` if such a batch is broken; `KHONSU_UNSUPPORTED_TYPE` for a type
+ * that this version of apache-arrow does not have
+ * @internal
+ */
+export function ownBatch(batch: RecordBatch): RecordBatch {
+  if (!isForeignBatch(batch)) return batch;
+  try {
+    const schema = adoptSchema(batch.schema);
+    for (const [i, { type }] of schema.fields.entries()) checkArrays(batch.data.children[i]!, type);
+    return withSchema(batch, schema, adoptDictionary);
+  } catch (cause) {
+    if (isKhonsuError(cause)) throw cause;
+    throw invalid("it comes from another copy of apache-arrow and is incomplete", cause);
+  }
+}
+
+/** Old versions keep some types in other arrays, such as a timestamp in two 32-bit numbers. */
+function checkArrays(data: Data, type: DataType): void {
+  const [found, needed] = [data.values?.BYTES_PER_ELEMENT, type.ArrayType?.BYTES_PER_ELEMENT];
+  if (layoutOf(type) === "fixed" && data.length > 0 && found !== undefined && found !== needed)
+    throw invalid(`its ${type} is not laid out as in apache-arrow 21 or newer`);
+  for (const part of data.dictionary?.data ?? []) checkArrays(part, (type as Dictionary).dictionary);
+  for (const [i, child] of childTypes(type).entries())
+    if (data.children[i] !== undefined) checkArrays(data.children[i], child);
 }
 
 function adoptDictionary(dictionary: Vector, type: DataType): Vector {
@@ -65,7 +93,8 @@ function retype(data: Data, type: DataType, mapping: DictionaryMapping): Data {
     offset,
     length,
     nullCount,
-    data as Data<DataType>,
+    // Before version 21.2, another copy's `Data` would not be taken as a list of buffers.
+    data.buffers,
     children,
     dictionary,
     variadicBuffers,

@@ -4,6 +4,8 @@
  * schema message, and a template of a batch's metadata, are computed once for each schema.
  */
 import { Data, type DataType, type Schema, Struct } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
+import { checkType } from "../arrow/checks/check-type.ts";
 import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
@@ -38,7 +40,7 @@ export function flatSchemaOf(schema: Schema): FlatSchema | undefined {
   const found = known.get(schema);
   if (found !== undefined) return found === "not flat" ? undefined : found;
   const at = recent.findIndex((each) => sameSchema(each.schema, schema));
-  const flat = at < 0 ? create(schema) : recent.splice(at, 1)[0]!;
+  const flat = at < 0 ? create(ownSchema(schema)) : recent.splice(at, 1)[0]!;
   if (flat !== undefined) {
     recent.unshift(flat);
     recent.length = Math.min(recent.length, RECENT_MAX);
@@ -63,6 +65,7 @@ export function bufferCount(layout: FlatLayout): number {
 function create(schema: Schema): FlatSchema | undefined {
   const layouts: FlatLayout[] = [];
   for (const { type } of schema.fields) {
+    checkType(type);
     const layout = flatLayoutOf(type);
     if (layout === undefined || (layout === "fixed" && widthOf(type) > WIDTH_MAX)) return undefined;
     layouts.push(layout);

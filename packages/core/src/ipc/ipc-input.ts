@@ -8,6 +8,7 @@
  * - Missing buffers in a batch without rows.
  * - Dictionaries in several pieces. The writer mistakes a new dictionary that begins with the same piece for
  *   the old one.
+ * - Types of another copy of apache-arrow. The writer leaves them and their buffers out.
  * - Columns that have one dictionary id and different dictionaries. The writer rejects them.
  *
  * The writer also ends the stream at a batch with another schema object, and leaves out batches without rows.
@@ -15,13 +16,14 @@
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Vector } from "apache-arrow";
 import { gatherAll } from "../arrow/concat.ts";
 import { childTypes, layoutOf, strideOf } from "../arrow/layout.ts";
-import { retypeBatch } from "../arrow/retype.ts";
+import { ownBatch, retypeBatch } from "../arrow/retype.ts";
 
 /**
  * A batch with the same rows and schema that apache-arrow's writer writes correctly. It is nearly always the
  * batch itself. For storage backends and other code that writes single batches.
  */
-export function batchForIpc(batch: RecordBatch): RecordBatch {
+export function batchForIpc(given: RecordBatch): RecordBatch {
+  const batch = ownBatch(given);
   return batch.numRows === 0 || needsRebuild(batch) ? gatherAll(batch, [batch], "rebuild") : batch;
 }
 
@@ -32,11 +34,13 @@ export function batchForIpc(batch: RecordBatch): RecordBatch {
  * @param batches at least one; their schemas fit the first one's
  */
 export function batchesForIpc(batches: readonly RecordBatch[]): RecordBatch[] {
-  const first = batches[0];
+  const first = batches[0] && ownBatch(batches[0]);
   if (first === undefined) throw new TypeError("Cannot encode no batches");
   const filled = batches.filter((batch) => batch.numRows > 0);
   if (filled.length === 0) return [batchForIpc(first)];
-  return filled.map((batch) => batchForIpc(retypeBatch(batch, first)));
+  return filled.map((batch) =>
+    batchForIpc(batch === batches[0] ? first : retypeBatch(ownBatch(batch), first)),
+  );
 }
 
 function needsRebuild({ schema, data }: RecordBatch): boolean {

@@ -11,14 +11,30 @@ import {
   RecordBatchStreamWriter,
   Schema,
 } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
+import { checkType } from "../arrow/checks/check-type.ts";
 import { typeWith } from "../arrow/layout.ts";
+import { ownBatch } from "../arrow/retype.ts";
 
 const BYTE_ORDER_MARK = "\ufeff";
 
 /** @internal */
 export class StreamWriter extends RecordBatchStreamWriter {
-  protected override _writeSchema({ fields, metadata, dictionaries, metadataVersion }: Schema): this {
+  /** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that no reader would accept (AV-26) */
+  protected override _writeSchema(schema: Schema): this {
+    for (const { type } of schema.fields) checkType(type);
+    const { fields, metadata, dictionaries, metadataVersion } = ownSchema(schema);
     return super._writeSchema(new Schema(fields.map(escapedField), metadata, dictionaries, metadataVersion));
+  }
+
+  /** Unlike `write`, it never ends the stream silently because a schema has objects of other classes. */
+  writeBatches(batches: readonly RecordBatch[]): this {
+    for (const batch of batches) this._writeRecordBatch(batch);
+    return this;
+  }
+
+  protected override _writeRecordBatch(batch: RecordBatch): this {
+    return super._writeRecordBatch(ownBatch(batch));
   }
 }
 
@@ -39,9 +55,7 @@ export function writeStream(batches: readonly RecordBatch[], schema = batches[0]
 /** Like `writeStream`. The parts share the buffers of the batches. */
 export function streamParts(batches: readonly RecordBatch[], schema = batches[0]!.schema): Uint8Array[] {
   const sink = new PartList();
-  const writer = new StreamWriter().reset(sink, schema);
-  for (const batch of batches) writer.write(batch);
-  writer.finish();
+  new StreamWriter().reset(sink, schema).writeBatches(batches).finish();
   return sink.parts;
 }
 

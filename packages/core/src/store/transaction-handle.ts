@@ -9,6 +9,7 @@ import { checkKey } from "../key.ts";
 import { describeTable, headOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
+import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-change.ts";
@@ -74,7 +75,13 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
   ): RowTableContext<Row, string, unknown> {
     this.state.checkUsable(this.scope);
     checkKey(key);
-    return wholeTable(this as unknown as TransactionContext, this.state, key, type, options);
+    return wholeTable(
+      this as unknown as TransactionContext,
+      this.state,
+      key,
+      type && ownRowType(type),
+      options,
+    );
   }
 
   /**

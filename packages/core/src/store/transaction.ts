@@ -25,6 +25,7 @@ import { OpenTable } from "../row-api/open-table.ts";
 import { describeTable } from "../row-api/table-metadata.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
+import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableDefinition } from "../table/definition.ts";
@@ -283,7 +284,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    const used = type ?? storedRowType(state, key);
+    const used = type ? ownRowType(type) : storedRowType(state, key);
     return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
 

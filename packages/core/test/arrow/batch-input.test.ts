@@ -236,10 +236,14 @@ describe("another copy of apache-arrow", () => {
   });
 
   test("a copy that is too old to be recognised is rejected with the required version", () => {
-    const { dependencies } = createRequire(import.meta.url)("../../package.json");
-    const [, minimum] = /^\^(\d+\.\d+)\.0$/.exec(dependencies["apache-arrow"])!;
     class Table {}
-    expect(() => toRecordBatch(new Table() as never)).toThrow(`apache-arrow ${minimum} or newer`);
+    expect(() => toRecordBatch(new Table() as never)).toThrow("apache-arrow 21 or newer");
+  });
+
+  test("a copy that keeps timestamps in 32-bit numbers is rejected", () => {
+    const type = new foreign.TimestampMillisecond();
+    const at = new foreign.Data(type, 0, 1, 0, [undefined, Int32Array.of(5, 0)] as never);
+    expect(() => toRecordBatch(new foreign.RecordBatch({ at }))).toThrow("apache-arrow 21 or newer");
   });
 
   test("tables are adopted", () => {

@@ -16,7 +16,7 @@ import {
   Type,
 } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
-import { childTypes } from "../layout.ts";
+import { childTypes, layoutOf } from "../layout.ts";
 
 const INT_BITS: readonly number[] = [8, 16, 32, 64];
 const DECIMAL_BITS: readonly number[] = [32, 64, 128, 256];
@@ -40,6 +40,8 @@ export const DEPTH_MAX = 256;
  * if types are nested too deeply
  */
 export function checkType(type: DataType, depth = 0): void {
+  // It throws for a type that Arrow does not have.
+  layoutOf(type);
   const wrong = depth > DEPTH_MAX ? `it is nested deeper than ${DEPTH_MAX} levels` : wrongIn(type);
   if (wrong !== undefined)
     throw new KhonsuError(

@@ -4,8 +4,9 @@
  */
 
 import { type Data, DataType, type RecordBatch, type Schema } from "apache-arrow";
+import { batchOf, type Model } from "../../arrow/batch-like.ts";
 import { batchOfColumns } from "../../arrow/batch-of-columns.ts";
-import { batchOf, gatherAll, type Model } from "../../arrow/concat.ts";
+import { gatherAll } from "../../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../../arrow/dictionaries/index-types.ts";
 import { gatherColumn, gatherColumns, gatherNumbers } from "../../arrow/gather.ts";
 import { someType } from "../../arrow/layout.ts";
