@@ -14,6 +14,12 @@ const APP_ERROR = Symbol.for("khonsu.AppError");
  * ```
  */
 export class AppError<Data = unknown> extends Error {
+  /** Also holds for an error of another copy of this package. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: a subclass has to stay distinct
+    return this === AppError ? isAppError(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+  }
+
   override readonly name = "AppError";
   readonly code: string;
   readonly data: Data | undefined;
@@ -57,6 +63,8 @@ export type CallErrorCode =
 
 /** A call has failed for another reason than an `AppError`. */
 export class CallError extends KhonsuError<CallErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "CallError";
   override readonly name = "CallError";
   readonly data: unknown;
 

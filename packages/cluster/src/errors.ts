@@ -75,6 +75,8 @@ export interface ClusterErrorOptions {
 }
 
 export class ClusterError extends KhonsuError<ClusterErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "ClusterError";
   override readonly name = "ClusterError";
   readonly detail: Readonly<Record<string, string | number>>;
   /** The transaction whose outcome is in question. */

@@ -54,6 +54,8 @@ const RETRYABLE: ReadonlySet<EtcdErrorCode> = new Set([
 ]);
 
 export class EtcdError extends KhonsuError<EtcdErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "EtcdError";
   override readonly name = "EtcdError";
 
   constructor(code: EtcdErrorCode, message: string, cause?: unknown) {

@@ -1,7 +1,7 @@
 /**
  * The base class of operating errors. Each error has a stable code, and reports whether a retry can succeed.
- * Compare `code` rather than the class, because two copies of a package have two classes. `docs/errors.md`
- * lists the codes. This module must not load Arrow, so that `@khonsu/core/errors` is quick to import.
+ * `docs/errors.md` lists the codes. This module must not load Arrow, so that `@khonsu/core/errors` is quick
+ * to import.
  */
 import { isError } from "./value-kinds.ts";
 
@@ -79,6 +79,19 @@ export interface KhonsuErrorOptions {
 
 /** An operating error. Other packages extend this class with their own codes. */
 export class KhonsuError<Code extends AnyErrorCode = ErrorCode> extends Error {
+  /**
+   * The `name` of a subclass's errors, if it accepts those of other copies. A bundler may rename the class.
+   *
+   * @internal
+   */
+  static readonly errorName: string | undefined = undefined;
+
+  /** Also holds for an error of another copy of the package, such as one that a node throws into an app. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: it may be a subclass
+    return isInstance(value, this);
+  }
+
   override readonly name: string = "KhonsuError";
   readonly code: Code;
   /** Whether retrying the whole transaction can succeed. */
@@ -92,6 +105,14 @@ export class KhonsuError<Code extends AnyErrorCode = ErrorCode> extends Error {
     this.retryable = options.retryable ?? false;
     this.conflicts = options.conflicts ?? [];
   }
+}
+
+function isInstance(value: unknown, kind: typeof KhonsuError): boolean {
+  if (Function.prototype[Symbol.hasInstance].call(kind, value)) return true;
+  if (codeOf(value) === undefined || !("conflicts" in (value as Error))) return false;
+  return (
+    kind === KhonsuError || (Object.hasOwn(kind, "errorName") && (value as Error).name === kind.errorName)
+  );
 }
 
 /** Whether `error` is a Khonsu error, from any package or copy of one, and has `code` if one is given. */

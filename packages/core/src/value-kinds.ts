@@ -30,8 +30,7 @@ export function isMap(value: unknown): value is Map<unknown, unknown> {
 /** From version 21.2 on, instances have a mark. Before it, only their class has its name as a tag. */
 function isOfArrow(value: unknown, mark: symbol, name: string): boolean {
   if (typeof value !== "object" || value === null) return false;
-  const made: { readonly [Symbol.toStringTag]?: unknown } | undefined = value.constructor as never;
-  return mark in value || made?.[Symbol.toStringTag] === name;
+  return Reflect.get(value, mark) === true || Object(value.constructor)[Symbol.toStringTag] === name;
 }
 
 const BATCH_MARK = Symbol.for("apache-arrow/RecordBatch");

@@ -20,7 +20,7 @@ export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
 export { nullRowBytes } from "./arrow/null-column.ts";
 export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
-export { retypeBatch } from "./arrow/retype.ts";
+export { ownBatch, retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
 export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";

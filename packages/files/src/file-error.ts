@@ -13,6 +13,8 @@ export type FileErrorCode =
   | "KHONSU_SCRIPT_INVALID";
 
 export class FileError extends KhonsuError<FileErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "FileError";
   override readonly name = "FileError";
 
   constructor(code: FileErrorCode, message: string, cause?: unknown) {

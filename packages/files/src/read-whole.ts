@@ -1,6 +1,6 @@
 /** Reads a file as one batch. Its types come from all rows, or from the key that the rows are written to. */
 import { buffer } from "node:stream/consumers";
-import { concatWidening, widestSchema } from "@khonsu/core/values";
+import { concatWidening, ownSchema, widestSchema } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { InputFormat } from "./source/formats.ts";
 import { listFiles } from "./source/list-files.ts";
@@ -70,7 +70,8 @@ export function batchesInput(paths: readonly string[], options: BatchesOptions =
     if (!held.has(path)) held.set(path, buffer(streamOf({ path })));
     yield await held.get(path)!;
   }
-  return async function* (into, isPartial = true) {
+  return async function* (given, isPartial = true) {
+    const into = given && ownSchema(given);
     const named = schema === undefined ? undefined : parseSchema(schema);
     const listed = await listFiles(paths, onNote);
     const hasPipe = listed.some(({ size }) => size === undefined);

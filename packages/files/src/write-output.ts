@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { fstatSync, writeFileSync } from "node:fs";
 import { messageOf } from "@khonsu/core/errors";
-import { concatWidening } from "@khonsu/core/values";
+import { concatWidening, ownBatch } from "@khonsu/core/values";
 import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
 import { type CsvStyle, csvHeader, csvRows } from "./csv/csv-write.ts";
@@ -153,7 +153,7 @@ async function* oneSchema(
         "KHONSU_FILE_INVALID",
         `Cannot write rows with different schemas to one file: ${first}; ${schema}`,
       );
-    yield batch;
+    yield ownBatch(batch);
   }
 }
 

@@ -42,6 +42,8 @@ const STATUS: Readonly<Record<FlightErrorCode, Code>> = {
 };
 
 export class FlightError extends KhonsuError<FlightErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "FlightError";
   override readonly name = "FlightError";
   readonly status: Code;
 

@@ -9,6 +9,8 @@ export type ThreadsErrorCode =
   | "KHONSU_TOO_MANY_THREADS";
 
 export class ThreadsError extends KhonsuError<ThreadsErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "ThreadsError";
   override readonly name: string = "ThreadsError";
 }
 

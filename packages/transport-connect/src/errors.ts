@@ -60,6 +60,8 @@ const RETRYABLE: ReadonlySet<TransportErrorCode> = new Set([
 ]);
 
 export class TransportError extends KhonsuError<TransportErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "TransportError";
   override readonly name = "TransportError";
 
   constructor(code: TransportErrorCode, message: string, options: { readonly cause?: unknown } = {}) {

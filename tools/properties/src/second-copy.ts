@@ -32,7 +32,6 @@ export function secondCopy<Modules extends object>(
       external: ["classic-level", "parquet-wasm"],
       banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);" },
     });
-    // The test runner would transform a module that is imported.
     return createRequire(import.meta.url)(outfile);
   } finally {
     rmSync(directory, { recursive: true });

@@ -75,13 +75,13 @@ export function onOwnStorage(): Promise<Subject> {
   return onStorage(async () => storage);
 }
 
-export async function onStorage(open: () => Promise<Storage>): Promise<Subject> {
+export async function onStorage(open: () => Promise<Storage>, Store = Khonsu): Promise<Subject> {
   const subject = {
-    store: await Khonsu.open({ storage: await open() }),
+    store: await Store.open({ storage: await open() }),
     settle,
     async restart() {
       await subject.store.close();
-      subject.store = await Khonsu.open({ storage: await open() });
+      subject.store = await Store.open({ storage: await open() });
     },
     close: () => subject.store.close(),
   };
@@ -124,11 +124,11 @@ export async function onDisk(hasOutside = false): Promise<Subject> {
  * Two replicas of a shared store on disk. They alternate, so each has to replay the commits of the other. A
  * restart closes both.
  */
-export async function sharedStore(): Promise<Subject> {
+export async function sharedStore(Store = SharedKhonsu): Promise<Subject> {
   const directory = new TemporaryDirectory("khonsu-model-");
   const open = async () => {
-    const owner = await SharedKhonsu.open({ storage: await LevelStorage.open(directory.path) });
-    return [await SharedKhonsu.join(owner.handle), owner];
+    const owner = await Store.open({ storage: await LevelStorage.open(directory.path) });
+    return [await Store.join(owner.handle), owner];
   };
   let replicas = await open();
   let turn = 0;
@@ -190,11 +190,12 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
  */
 export async function oneNode(
   hasOutside: boolean,
+  connectTo = connectCluster,
 ): Promise<Subject & { connect(): ReturnType<typeof connectCluster> }> {
   const cluster = await LocalCluster.open(1, { placement: { shards: 2, delimiter: "/" } });
   const directory = new TemporaryDirectory("khonsu-model-");
   const [address, file] = [cluster.node(1).address, join(directory.path, "rows.arrows")];
-  const connect = () => connectCluster({ addresses: [address] });
+  const connect = () => connectTo({ addresses: [address] });
   let loads = 0;
 
   async function overFlight<T>(work: (client: ReturnType<typeof connectFlight>["client"]) => Promise<T>) {

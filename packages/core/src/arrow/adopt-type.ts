@@ -38,9 +38,14 @@ import {
 import { DEPTH_MAX } from "./checks/check-type.ts";
 import { unknownType } from "./layout.ts";
 
+/** Not `instanceof`, which another copy of this package may have widened (AV-27). */
+function isOwn(type: DataType): boolean {
+  return Object.prototype.isPrototypeOf.call(DataType.prototype, type);
+}
+
 /** Whether a type, or any type nested in it, comes from another copy of apache-arrow. */
 function isForeign(type: DataType, depth = 0): boolean {
-  if (!(type instanceof DataType)) return true;
+  if (!isOwn(type)) return true;
   // `checkType` refuses deeper types, which could overflow the stack here.
   if (depth > DEPTH_MAX) return false;
   if (DataType.isDictionary(type))
@@ -51,7 +56,7 @@ function isForeign(type: DataType, depth = 0): boolean {
 /** Whether the schema or any column has a foreign type. A column carries its own type object. */
 export function isForeignBatch({ schema, data }: RecordBatch): boolean {
   return (
-    !(data.type instanceof DataType) ||
+    !isOwn(data.type) ||
     schema.fields.some(({ type }) => isForeign(type)) ||
     data.children.some((column) => isForeignData(column, 0))
   );
@@ -71,8 +76,8 @@ function isForeignData(data: Data | undefined, depth: number): boolean {
  * @internal
  */
 export function ownSchema(schema: Schema): Schema {
-  const isOwn = schema instanceof Schema && !schema.fields.some(({ type }) => isForeign(type));
-  return isOwn ? schema : adoptSchema(schema);
+  const isUsable = schema instanceof Schema && !schema.fields.some(({ type }) => isForeign(type));
+  return isUsable ? schema : adoptSchema(schema);
 }
 
 /**

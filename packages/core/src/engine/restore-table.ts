@@ -1,8 +1,9 @@
 /** Builds the rows of a table from what a storage has kept, with the ids by which changes name them. */
 import type { RecordBatch } from "apache-arrow";
+import { ownSchema } from "../arrow/adopt-type.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
-import { retypeBatch } from "../arrow/retype.ts";
+import { ownBatch, retypeBatch } from "../arrow/retype.ts";
 import type { RowTable, TableChunk } from "../table/row-table.ts";
 import { storedDefinition, storedKeyName } from "../table/stored-names.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
@@ -59,8 +60,10 @@ export function rowsOfTable(table: RowTable): RowStore {
   const chunks = Array.from(
     { length: Math.ceil(places / chunkPlaces) },
     (_, number) => table.chunk(number) ?? [],
-  ).flat();
-  const model = chunks[0]?.rows ?? emptyBatchOf(table.schema);
+  )
+    .flat()
+    .map((chunk) => ({ ...chunk, rows: ownBatch(chunk.rows) }));
+  const model = chunks[0]?.rows ?? emptyBatchOf(ownSchema(table.schema));
   const rows = restoreRows(model, { segments: [], chunks, chunkPlaces });
   rows.nextRowId = places;
   return rows;

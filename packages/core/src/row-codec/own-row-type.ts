@@ -3,6 +3,7 @@
  * command has such row types. Their schemas belong to the other copy's apache-arrow, and their methods may be
  * those of another version, so only their description is used.
  */
+import { introduceTypes } from "../arrow/introduce-types.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { RowType, type SomeRowType } from "./row-type.ts";
@@ -24,5 +25,6 @@ const counterpartOf = memoize((type: SomeRowType): unknown => {
     throw new KhonsuError("KHONSU_INVALID_OPTION", message);
   }
   const { schema, isKeyArray, keyColumns, indexes, columnTypes, keyColumn } = type;
+  introduceTypes(schema.fields[0]!.type);
   return new RowType(schema, isKeyArray ? keyColumns : keyColumns[0]!, indexes, columnTypes, keyColumn);
 });

@@ -1,5 +1,6 @@
 /** Checks the options of a store and loads the values of its storage, before the first transaction. */
 
+import { ownBatch } from "../arrow/retype.ts";
 import { declaredTable } from "../engine/draft.ts";
 import { rowsOfTable } from "../engine/restore-table.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
@@ -57,11 +58,10 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
 
 function loadedValue(entry: StoredEntry): Value {
   const { key, table: stored, definition = stored?.definition } = entry;
-  if (stored === undefined && definition === undefined) return fromChunks(entry.chunks) as PlainValue;
-  const rows =
-    stored === undefined
-      ? RowStore.over(batchOfValue(fromChunks(entry.chunks) as PlainValue, NEWEST))
-      : rowsOfTable(stored);
+  // A storage may have its own copy of apache-arrow (AV-4).
+  const plain = () => fromChunks(entry.chunks.map(ownBatch)) as PlainValue;
+  if (stored === undefined && definition === undefined) return plain();
+  const rows = stored === undefined ? RowStore.over(batchOfValue(plain(), NEWEST)) : rowsOfTable(stored);
   const table =
     definition === undefined
       ? new Table(key, rows, stored!.keyColumn, undefined)

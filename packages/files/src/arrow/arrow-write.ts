@@ -3,7 +3,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { batchForIpc } from "@khonsu/core";
-import { concatWidening } from "@khonsu/core/values";
+import { concatWidening, retypeBatch } from "@khonsu/core/values";
 import {
   CompressionType,
   type DataType,
@@ -34,8 +34,11 @@ export async function* arrowBytes(
   const writer = arrowWriter(kind, compression);
   const output = writer[Symbol.asyncIterator]();
   let next = output.next();
+  let model: Pick<RecordBatch, "schema"> | undefined;
   for await (const batch of combined(batches)) {
-    writer.write(batchForIpc(batch));
+    model ??= { schema: batch.schema };
+    // The writer would end the file silently at an equal type of another class, such as Int for Int32.
+    writer.write(batchForIpc(retypeBatch(batch, model)));
     // The writer's output for one batch is passed on before the next batch is requested.
     for (;;) {
       const made = await Promise.race([next, setImmediate(undefined)]);

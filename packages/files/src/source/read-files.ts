@@ -2,6 +2,7 @@
  * Reads several files as one table. The schemas are compared, and the types of text columns decided, before
  * the first row is returned.
  */
+import { ownSchema } from "@khonsu/core/values";
 import { type RecordBatch, Schema, TimeUnit } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import { fitBatch } from "../values/fit-batch.ts";
@@ -36,8 +37,9 @@ export async function* readFiles(
  */
 export async function* readListed(
   files: readonly InputFile[],
-  options: FilesOptions,
+  given: FilesOptions,
 ): AsyncGenerator<RecordBatch, void, undefined> {
+  const options = { ...given, schema: given.schema && ownSchema(given.schema) };
   await using sources = new Sources(options);
   await sources.open(files);
   const { all } = sources;

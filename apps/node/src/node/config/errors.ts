@@ -20,6 +20,8 @@ export type NodeErrorCode =
   | "KHONSU_NODE_STOPPED";
 
 export class NodeError extends KhonsuError<NodeErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "NodeError";
   override readonly name = "NodeError";
 
   constructor(code: NodeErrorCode, message: string, cause?: unknown) {
