@@ -14,11 +14,14 @@ import { type Intent, stepsOf } from "./write-intent.ts";
 export async function describeMismatch(tx: ClusterState, key: string): Promise<string | undefined> {
   const intent = tx.writes.get(key)?.intent;
   if (intent === undefined) return undefined;
+  const steps = stepsOf(intent);
+  // Rows that follow a change of the definition need not fit the committed columns.
+  const redefinedAt = steps.findIndex((step) => "change" in step);
   const written =
     intent.kind === "put"
       ? [{ rows: toBatch(intent.value), isPartial: false }]
-      : stepsOf(intent).flatMap((step) => {
-          if ("change" in step) return [];
+      : steps.flatMap((step, i) => {
+          if ("change" in step || (redefinedAt >= 0 && i > redefinedAt)) return [];
           if (!(step instanceof ClientRows)) return { rows: toBatch(step.rows), isPartial: false };
           return runsOf(step)
             .filter(([row]) => row!.cells !== undefined)
