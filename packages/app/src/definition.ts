@@ -5,6 +5,7 @@
 import { checkKey, type RowTableContext, type RowType, type TransactionContext } from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
+import { beginLifetime, type Hold } from "./lifetime.ts";
 import { ROUTE_LENGTH_MAX } from "./route.ts";
 
 /** Row types by table name. */
@@ -87,6 +88,8 @@ export interface App<F extends Record<string, AppFunction> = Record<string, AppF
   readonly tables: TableTypes;
   readonly migrations: readonly Migration<TableTypes>[];
   readonly functions: F;
+  /** Absent in an app that an earlier release has defined. @internal */
+  readonly hold?: Hold;
 }
 
 export type FunctionBuilder<T extends TableTypes, Kind = AppFunction["kind"]> = <
@@ -104,12 +107,17 @@ export interface AppBuilder<T extends TableTypes> {
   readonly mutation: FunctionBuilder<T, "mutation">;
   /** Names the functions. A name is a letter followed by letters, digits and underscores. */
   readonly define: <F extends Record<string, AppFunction>>(functions: F) => App<F>;
+  /**
+   * Aborted when this version of the app ends: it is replaced or refused, or its node or `RunningApp` closes.
+   * Use it to stop the timers and connections of the module.
+   */
+  readonly signal: AbortSignal;
 }
 
 export interface AppOptions<T extends TableTypes> {
   /** Declared with `defineTable` at every start. */
   readonly tables: T;
-  /** Each runs once per store, in this order, after the tables have been declared. Default: none. */
+  /** Each runs once per store, in this order, and commits with the changes of `tables`. Default: none. */
   readonly migrations?: readonly Migration<NoInfer<T>>[];
 }
 
@@ -132,12 +140,14 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   const [defaultRoute = "app"] = Object.keys(tables);
   const builderOf = <Kind extends AppFunction["kind"]>(kind: Kind) =>
     ((options: AnyOptions) => functionOf(kind, options, defaultRoute)) as FunctionBuilder<T, Kind>;
+  const { hold, signal } = beginLifetime();
   return {
+    signal,
     query: builderOf("query"),
     mutation: builderOf("mutation"),
     define(functions) {
       for (const [name, each] of Object.entries(functions)) checkFunction(name, each);
-      return { tables, migrations, functions };
+      return { tables, migrations, functions, hold };
     },
   };
 }

@@ -5,6 +5,7 @@ import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import type { Api } from "./api.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
+import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
 import { AloneRunner } from "./execution/alone.ts";
 import { type AppStore, type Call, failureReply, UNAVAILABLE } from "./execution/call.ts";
@@ -18,7 +19,6 @@ import { QuerySource } from "./live/query-source.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
 import { errorCodeOf, errorReply, refusal } from "./reply.ts";
 import { routeFor } from "./route.ts";
-import { prepareStore } from "./schema.ts";
 
 /** A call as it arrives over a network. */
 export interface CallRequest {
@@ -51,8 +51,26 @@ export async function startApp<A extends App>(
   store: AppStore,
   options: StartAppOptions = {},
 ): Promise<RunningApp<A>> {
+  const release = app.hold?.();
+  try {
+    const running = await deployApp(app, store, options, {});
+    running.onClosed = release;
+    return running;
+  } catch (error) {
+    release?.();
+    throw error;
+  }
+}
+
+/** Like `startApp`, for a node, which decides itself when a version ends. @internal */
+export async function deployApp<A extends App>(
+  app: A,
+  store: AppStore,
+  options: StartAppOptions,
+  control: DeploymentControl,
+): Promise<RunningApp<A>> {
   const environment = environmentOf(options);
-  await prepareStore(app, store, environment);
+  await prepareStore(app, store, environment, control);
   const routes = new OutcomeRoutes(app, store, environment);
   await routes.open();
   return new RunningApp(app, store, routes, environment);
@@ -65,6 +83,8 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   readonly anonymous: Api<A>;
   /** @internal */
   readonly queries: QuerySource;
+  /** @internal */
+  onClosed: (() => void) | undefined = undefined;
   readonly #app: A;
   readonly #store: AppStore;
   readonly #environment: Environment;
@@ -147,6 +167,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#alone.close();
     this.#confirmations.close();
     await Promise.all(Array.from(this.#queues.values(), (queue) => queue.close()));
+    this.onClosed?.();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,0 +1,141 @@
+/**
+ * AP-11: brings a store up to date with an app, by declaring its tables and running its new migrations. One
+ * transaction does both, unless the store cannot commit so much at once. Several nodes may do this at the
+ * same time: they conflict on the record of a migration, so only one commits it.
+ */
+import { date, rowType, type TransactionContext } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
+import { Utf8 } from "apache-arrow";
+import type { App, Migration, TableTypes } from "../definition.ts";
+import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
+import { prepareOutcomes } from "../execution/outcomes.ts";
+import type { Environment } from "../options.ts";
+import { hasPlaceholders } from "../route.ts";
+import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declarations.ts";
+import { runMigration } from "./run-migration.ts";
+
+export interface DeploymentControl {
+  /** Gives the deployment up. A commit that has begun is awaited, so that its outcome is known. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called whenever a migration begins to run. */
+  readonly onMigration?: ((name: string) => void) | undefined;
+}
+
+interface Deployment extends DeploymentControl {
+  readonly store: AppStore;
+  readonly environment: Environment;
+}
+
+type Migrations = readonly Migration<TableTypes>[];
+
+const MIGRATIONS = "khonsu.migrations.v1";
+const MigrationRow = rowType({ name: new Utf8(), ranAt: date() }, { key: "name" });
+/** A cluster makes writers wait after a few conflicts, so more would only delay the smaller transactions. */
+const WHOLE_RETRIES_MAX = 20;
+/** The errors of a transaction whose parts may still commit. */
+const TOO_LARGE: readonly unknown[] = [
+  "KHONSU_TRANSACTION_TOO_LARGE",
+  "KHONSU_COMMIT_TOO_LARGE",
+  "KHONSU_FRAME_TOO_LARGE",
+  "KHONSU_STORAGE_FULL",
+  "KHONSU_RETRIES_EXHAUSTED",
+];
+
+export async function prepareStore(
+  app: App,
+  store: AppStore,
+  environment: Environment,
+  control: DeploymentControl,
+): Promise<void> {
+  await migrate(app, { ...control, store, environment });
+  // Calls change these tables all the time, so a migration's transaction must not read them.
+  const mutations = Object.values(app.functions).filter(({ kind }) => kind === "mutation");
+  await store.transact(async (tx) => {
+    for (const route of new Set(mutations.map(({ route }) => route)))
+      if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
+  }, SERIALIZABLE);
+}
+
+/** AP-30: the migrations get the tables as declared, and looser ones only if they cannot run on those. */
+async function migrate({ migrations, tables }: App, deployment: Deployment): Promise<void> {
+  const pending = await transact(deployment, (tx) => pendingOf(tx, migrations));
+  let declarations = new Declarations(tables, NO_LENIENCY, new Map());
+  if (pending.length === 0) return transact(deployment, (tx) => declarations.declareEarly(tx));
+  for (;;) {
+    try {
+      return await commitAll(pending, declarations, deployment);
+    } catch (error) {
+      const leniency = moreLenient(declarations.leniency, error);
+      if (leniency === undefined) throw error;
+      // A description counts the rows, so in the deployment's transaction it would conflict with all writers.
+      const stored = await transact(deployment, (tx) => describeTables(tx, tables));
+      declarations = new Declarations(tables, leniency, stored);
+    }
+  }
+}
+
+async function commitAll(pending: Migrations, declarations: Declarations, deployment: Deployment) {
+  const commit = async (body: (tx: TransactionContext) => Promise<string[]>, maxRetries?: number) => {
+    for (const name of await transact(deployment, body, maxRetries))
+      deployment.environment.onEvent({ kind: "migrated", name });
+  };
+  const declare = async (tx: TransactionContext): Promise<string[]> => {
+    await tx.defineTable(MIGRATIONS, MigrationRow);
+    // If another node has run them all, the tables already have their final form.
+    if ((await pendingOf(tx, pending)).length > 0) await declarations.declareEarly(tx);
+    return [];
+  };
+  const run = async (tx: TransactionContext, some: Migrations): Promise<string[]> => {
+    const names: string[] = [];
+    for (const migration of await pendingOf(tx, some)) {
+      const { name } = migration;
+      deployment.onMigration?.(name);
+      await tx.table(MIGRATIONS, MigrationRow).insert({ name, ranAt: new Date(wallClock()) });
+      await runMigration(migration, tx, declarations);
+      names.push(name);
+    }
+    if (some.at(-1) === pending.at(-1)) await declarations.declareFinally(tx);
+    return names;
+  };
+  const { wallClock } = deployment.environment;
+  try {
+    await commit((tx) => declare(tx).then(() => run(tx, pending)), WHOLE_RETRIES_MAX);
+  } catch (error) {
+    if (!TOO_LARGE.includes(codeOf(error))) throw error;
+    await commit(declare);
+    for (const migration of pending) await commit((tx) => run(tx, [migration]));
+  }
+}
+
+async function pendingOf(tx: TransactionContext, migrations: Migrations): Promise<Migrations> {
+  const records = tx.table(MIGRATIONS, MigrationRow);
+  const found = await Promise.all(migrations.map(({ name }) => records.get(name)));
+  return migrations.filter((_, i) => found[i] === undefined);
+}
+
+/** AP-31: the signal ends the body and its waits, but no commit, whose outcome would then be unknown. */
+async function transact<R>(
+  { signal, store }: Deployment,
+  body: (tx: TransactionContext) => Promise<R>,
+  maxRetries?: number,
+): Promise<R> {
+  const abort = new AbortController();
+  let isCommitting = false;
+  const abortUnlessCommitting = (): void => {
+    if (signal?.aborted && !isCommitting) abort.abort(signal.reason);
+  };
+  const attempt = async (tx: TransactionContext): Promise<R> => {
+    isCommitting = false;
+    abortUnlessCommitting();
+    abort.signal.throwIfAborted();
+    const result = await body(tx);
+    isCommitting = true;
+    return result;
+  };
+  signal?.addEventListener("abort", abortUnlessCommitting);
+  try {
+    return await store.transact(attempt, { ...SERIALIZABLE, maxRetries, signal: abort.signal });
+  } finally {
+    signal?.removeEventListener("abort", abortUnlessCommitting);
+  }
+}
