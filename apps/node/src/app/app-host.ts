@@ -47,21 +47,14 @@ export class AppHost {
   readonly #options: AppHostOptions;
   readonly #deployments: Deployments;
   readonly #users: Users | undefined;
-  readonly #deployFirst: () => void;
   readonly #forwarder: Forwarder;
   #isClosed = false;
 
-  private constructor(
-    options: AppHostOptions,
-    deployments: Deployments,
-    users: Users | undefined,
-    deployFirst: () => void,
-  ) {
+  private constructor(options: AppHostOptions, deployments: Deployments, users: Users | undefined) {
     this.#options = options;
     this.#deployments = deployments;
     this.#users = users;
     this.#forwarder = new Forwarder(options.forwarding);
-    this.#deployFirst = deployFirst;
   }
 
   /**
@@ -77,10 +70,17 @@ export class AppHost {
     const log = new AppLog(telemetry.log);
     const onFailure = (err: unknown) => log.warn("the keys of users.jwks could not be fetched", { err });
     const users = config.users && (await Users.open(config.users, onFailure));
-    const files: string[] = [];
-    const first = await loadApp(settings.module, (file) => files.push(file));
-    const deployments = new Deployments({ settings, store, log: telemetry.log, onEvent: log.onEvent });
-    return new AppHost(options, deployments, users, () => deployments.start(first, files));
+    const deployments = new Deployments({
+      settings,
+      store,
+      log: telemetry.log,
+      onEvent: log.onEvent,
+      load: loadApp,
+      now: systemRuntime.now,
+      print: settings.watch && options.isProcess ? (text) => process.stderr.write(text) : undefined,
+    });
+    await deployments.open();
+    return new AppHost(options, deployments, users);
   }
 
   /** Undefined until the app serves. */
@@ -98,9 +98,13 @@ export class AppHost {
     return this.version !== undefined ? [] : [this.failure?.message ?? "the app is starting"];
   }
 
+  get warnings(): readonly string[] {
+    return this.failure === undefined ? this.#deployments.notes : [];
+  }
+
   start(): void {
     const { isProcess, telemetry } = this.#options;
-    this.#deployFirst();
+    this.#deployments.start();
     if (!isProcess) return;
     // SIGHUP has to end a node whose terminal is closed, and Node reserves SIGUSR1.
     process.on("SIGUSR2", this.#deployments.reload);

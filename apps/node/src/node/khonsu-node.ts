@@ -239,9 +239,12 @@ export class KhonsuNode implements RunningNode {
       comparison: this.#comparison,
       openFailures: this.#openFailures,
       links: this.#peers?.status() ?? [],
-      warnings: [...this.#reloaded].flatMap(([what, { problem }]) =>
-        problem === undefined ? [] : `it still uses the previous ${what}: ${problem}`,
-      ),
+      warnings: [
+        ...[...this.#reloaded].flatMap(([what, { problem }]) =>
+          problem === undefined ? [] : `it still uses the previous ${what}: ${problem}`,
+        ),
+        ...(this.#app?.warnings ?? []),
+      ],
       problems: [
         ...(this.#app?.problems ?? []),
         ...(this.#stopping === undefined ? [] : ["the node is stopping"]),

@@ -109,11 +109,15 @@ test("a node reloads its app when a file is saved and on a signal, and keeps it 
   expect(second).not.toBe(first);
 
   const failures = () => node.log.split("was not reloaded").length - 1;
-  for (const source of ["export default {", appWith('{ name: "m", run: () => JSON.parse("") }')]) {
+  for (const source of ["export default {;", appWith('{ name: "m", run: () => JSON.parse("") }')]) {
     const before = failures();
     save("words.mts", source);
     await eventually(() => expect(failures()).toBeGreaterThan(before));
   }
+  expect(node.log).toContain(`${inDirectory("words.mts")}:1: `);
+  expect(node.log).toContain("\nexport default {;\n");
+  const status = await quickKhonsu({}, "status", "--address", address);
+  expect(status.stdout).toMatch(/warns: the last deployment of the app was refused: .*words.mts:4: .*JSON/);
   const before = failures();
   node.signal("SIGUSR2");
   await eventually(() => expect(failures()).toBeGreaterThan(before));
@@ -123,6 +127,7 @@ test("a node reloads its app when a file is saved and on a signal, and keeps it 
 
 test.each([
   ["export default 1;", "its default export must be"],
+  ["\nconst a = {;", "broken.mjs:2: Unexpected token ';'\nconst a = \\{;\n {11}\\^"],
   ['throw new Error("at the top");', "at the top"],
   [
     'export default { tables: {}, functions: {}, migrations: [{ name: "m", run: () => JSON.parse("") }] };',
