@@ -37,6 +37,7 @@ import {
 } from "apache-arrow";
 import { DEPTH_MAX } from "./checks/check-type.ts";
 import { unknownType } from "./layout.ts";
+import { memoize } from "./memoize.ts";
 
 /** Not `instanceof`, which another copy of this package may have widened (AV-27). */
 function isOwn(type: DataType): boolean {
@@ -91,7 +92,10 @@ function adoptField(field: Field): Field {
   return new Field(field.name, adoptType(field.type), field.nullable, new Map(field.metadata));
 }
 
-function adoptType(type: DataType): DataType {
+/** A `Schema` refuses two dictionaries with one id, unless their values have the same type object. */
+const adoptType: (type: DataType) => DataType = memoize(ownTypeFor);
+
+function ownTypeFor(type: DataType): DataType {
   const { typeId } = type;
   const simple = SIMPLE.get(typeId);
   if (simple !== undefined) return new simple();

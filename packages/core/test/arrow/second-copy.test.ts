@@ -59,6 +59,14 @@ describe("a row type of another copy", () => {
     expect(ours.row(theirs.toBatch([row]))).toEqual(row);
   });
 
+  test("may use one dictionary type for two columns", () => {
+    const category = new other.arrow.Dictionary(new other.arrow.Utf8(), new other.arrow.Int8());
+    const theirs = other.core.rowType({ from: category, to: category }, { key: "from" });
+    const row = { from: "ash", to: "elm" };
+    expect(ownRowType(theirs as never).rows(theirs.toBatch([row]))).toEqual([row]);
+    expect(tuplesOf(core.batchForIpc(theirs.toBatch([row])))).toEqual([["ash", "elm"]]);
+  });
+
   test("is told from its columns, which are refused", async () => {
     await using db = await core.Khonsu.open();
     await expect(db.transact((tx) => tx.table("t", columns as never))).rejects.toMatchObject({
