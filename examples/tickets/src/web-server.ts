@@ -12,6 +12,8 @@ export async function startWebServer(origin: string, nodeAddress: string, signIn
   const { outputFiles } = await build({
     entryPoints: [join(PAGE, "main.tsx")],
     define: { NODE_ADDRESS: JSON.stringify(nodeAddress) },
+    // The page's tsconfig.json needs the checkout.
+    tsconfigRaw: { compilerOptions: { jsx: "react-jsx" } },
     bundle: true,
     minify: true,
     write: false,

@@ -1,13 +1,12 @@
 /** Two users book tickets in a headless Chromium. */
-/// <reference lib="dom" />
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launchBrowser } from "@khonsu/properties/browser";
-import type { Page } from "puppeteer-core";
 import { afterAll, expect, test } from "vitest";
 import { freePort } from "../src/free-port.ts";
 import { start } from "../src/start.ts";
+import { book, owns, press, shows, signIn } from "./page.ts";
 
 const { browser, reason } = await launchBrowser();
 if (browser === undefined) process.stderr.write(`The ticket page is not tested: ${reason}\n`);
@@ -21,33 +20,12 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-const PATIENTLY = { timeout: 60_000 };
-const press = (page: Page, selector: string) =>
-  page.$eval(selector, (button) => (button as HTMLElement).click());
-const book = (page: Page, show: string) => press(page, `[aria-label="Book ${show}"]`);
-const shows = (page: Page, text: string) =>
-  expect.poll(() => page.$eval("body", ({ textContent }) => textContent), PATIENTLY).toContain(text);
-const owns = (page: Page, ...tickets: string[]) => {
-  const shown = () => page.$$eval('[aria-label="My tickets"] b', (all) => all.map((b) => b.textContent));
-  return expect.poll(shown, PATIENTLY).toEqual(tickets);
-};
-
-async function signIn(name: string): Promise<Page> {
-  const page = await browser!.newPage();
-  page.on("pageerror", (error) => errors.push(String(error)));
-  await page.goto(started.origin);
-  await shows(page, "Gala 100 left");
-  await page.type("input", name);
-  await press(page, "form button");
-  await shows(page, "You have no tickets");
-  await shows(page, "Gala 100 left");
-  return page;
-}
+const open = (name: string) => signIn(browser!, started.origin, name, errors);
 
 test.skipIf(browser === undefined)(
   "two users see each other's bookings, and only their own tickets",
   async () => {
-    const [ann, bob] = [await signIn("ann"), await signIn("bob")];
+    const [ann, bob] = [await open("ann"), await open("bob")];
     await book(ann, "Recital");
     await shows(bob, "Recital sold out");
     await owns(ann, "Recital");

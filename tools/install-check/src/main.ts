@@ -4,14 +4,17 @@
  * Node. The git URL installs what is committed, so commit changes before you check them.
  *
  *     node tools/install-check/src/main.ts [part…]
+ *
+ * `KHONSU_PACKED` names a directory of `pack-all` to check instead, such as that of an earlier release.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { app } from "./app.ts";
 import { gitUrl, globalCommand } from "./git-url.ts";
 import { npm } from "./npm.ts";
 import type { Packed } from "./pack-all.ts";
-import { packAll } from "./pack-all.ts";
+import { packAll, packedIn } from "./pack-all.ts";
 import { pnpm } from "./pnpm.ts";
 import { seconds } from "./seconds.ts";
 import { somePackages } from "./some-packages.ts";
@@ -19,6 +22,7 @@ import { yarn } from "./yarn.ts";
 
 /** The parts of the check, in the order in which they run. */
 const PARTS: Readonly<Record<string, (folder: string, packed: Packed) => Promise<void>>> = {
+  app,
   npm,
   pnpm,
   yarn,
@@ -36,17 +40,20 @@ if (chosen.length === 0) {
 const unknown = chosen.find((name) => !(name in PARTS));
 if (unknown !== undefined) throw new Error(`There is no part "${unknown}": ${Object.keys(PARTS).join(", ")}`);
 
-/** As for tests, no further part begins after this time. */
+/** As for tests, no further part begins after this time. Every commit needs `app`, though. */
 const until = Number(process.env.KHONSU_PROPERTIES_UNTIL ?? Number.POSITIVE_INFINITY);
 
 const scratch = mkdtempSync(join(tmpdir(), "khonsu-install-"));
 process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
 
 try {
-  const packed = await seconds("packed every package", () => packAll(join(scratch, "packed")));
+  const { KHONSU_PACKED } = process.env;
+  const packed = KHONSU_PACKED
+    ? packedIn(resolve(KHONSU_PACKED))
+    : await seconds("packed every package", () => packAll(join(scratch, "packed")));
   for (const [name, part] of Object.entries(PARTS)) {
     if (!chosen.includes(name)) continue;
-    if (Date.now() < until) await part(join(scratch, name), packed);
+    if (name === "app" || Date.now() < until) await part(join(scratch, name), packed);
     else console.log(`SKIPPED: \`install-check ${name}\`, since the time is over`);
   }
 } catch (error) {

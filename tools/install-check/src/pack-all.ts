@@ -16,6 +16,10 @@ export async function packAll(directory: string): Promise<Packed> {
     cwd: ROOT,
     maxBuffer: 2 ** 26,
   });
+  return packedIn(directory);
+}
+
+export function packedIn(directory: string): Packed {
   return new Map(
     readdirSync(directory).map((file) => [
       file.replace(/^khonsu-(.*?)-\d.*$/, "@khonsu/$1"),

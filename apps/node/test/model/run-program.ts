@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { OpenTransaction, TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
-import { Random, type TableGeneratorOptions } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/values";
 import { Field, Int32, Schema } from "apache-arrow";
 import { Calls } from "./calls.ts";
 import {
@@ -22,7 +22,7 @@ import { type Results, retriedResults } from "./retried-results.ts";
 import { Steps, violation } from "./run-step.ts";
 import { ABORTED, type Expectation, SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
-import { EXTRA, TableValues, withExtra, withoutExtra } from "./table-values.ts";
+import { type Columns, EXTRA, TableValues, withExtra, withoutExtra } from "./table-values.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
@@ -41,9 +41,9 @@ interface Snapshot {
 export async function runProgram(
   subject: Subject,
   seed: number,
-  options: ProgramOptions & Pick<TableGeneratorOptions, "columns">,
+  options: ProgramOptions & Pick<Columns, "hasEveryType">,
 ): Promise<void> {
-  const run = new Run(subject, new TableValues(seed, options.keyKind, options));
+  const run = new Run(subject, new TableValues({ ...options, seed }));
   try {
     await run.begin();
     const actions = generateProgram(new Random(seed), options);
@@ -138,19 +138,24 @@ class Run {
 
   async #transaction(action: Extract<Action, { kind: "transaction" }>): Promise<void> {
     const expected = this.#model.transaction(action.steps, action.isAborted);
-    const { steps, isRefused } = expected;
-    const isCall = action.isolation === "serializable" && action.steps.length % 2 === 1;
-    const body = async (tx: TransactionContext) => {
-      // A savepoint would take a call out of its batch.
-      if (!isCall || steps.some(({ kind }) => kind === "rollback")) tx.savepoint("s");
-      await this.#steps.compare(tx, expected);
-      if (action.isAborted && !isRefused) throw ABORTED;
-    };
-    const running = isCall
-      ? this.#calls.transact(body)
-      : this.#transact(body, { isolation: action.isolation });
+    const { isRefused } = expected;
+    const running =
+      this.#subject.call?.(this.#values.columns, expected, action.isAborted) ??
+      this.#runHere(action, expected);
     const outcome = await running.catch(violation);
     assert.equal(outcome, isRefused ? VIOLATED : action.isAborted ? ABORTED : undefined);
+  }
+
+  #runHere(action: Extract<Action, { kind: "transaction" }>, expected: Expectation): Promise<void> {
+    const { isolation, steps, isAborted } = action;
+    const body = (tx: TransactionContext) => this.#steps.transaction(tx, expected, isAborted);
+    const isCall = isolation === "serializable" && steps.length % 2 === 1;
+    if (isCall) return this.#calls.transact(body);
+    const withSavepoint = (tx: TransactionContext) => {
+      tx.savepoint("s");
+      return body(tx);
+    };
+    return this.#transact(withSavepoint, { isolation });
   }
 
   async #takeSnapshot({ steps, actions }: Extract<Action, { kind: "snapshot" }>): Promise<void> {
@@ -371,6 +376,8 @@ class Run {
       for (const change of (value as Commit).changes) {
         if (change.key === MARKER) return;
         const { key, rows } = change;
+        // An app keeps the outcomes of its calls beside the tables.
+        if (key.includes("khonsu.")) continue;
         if (rows === undefined) this.#watched.set(key, new Map());
         const table = this.#watched.get(key)!;
         const put = rows === undefined ? change.batch : rows.put;

@@ -8,12 +8,20 @@ import type { Subject } from "./subjects.ts";
 import { type TableValues, withExtra } from "./table-values.ts";
 
 export class Steps {
-  readonly #subject: Subject;
+  readonly #subject: Pick<Subject, "convert">;
   readonly #values: TableValues;
 
-  constructor(subject: Subject, values: TableValues) {
+  constructor(subject: Pick<Subject, "convert">, values: TableValues) {
     this.#subject = subject;
     this.#values = values;
+  }
+
+  /** The body of a transaction. */
+  async transaction(tx: TransactionContext, expected: Expectation, isAborted: boolean): Promise<void> {
+    // A needless savepoint would take a call out of its batch.
+    if (expected.steps.some(({ kind }) => kind === "rollback")) tx.savepoint("s");
+    await this.compare(tx, expected);
+    if (isAborted && !expected.isRefused) throw ABORTED;
   }
 
   /** Compares the result of each step. A last one that is refused may throw, or fail the commit. */

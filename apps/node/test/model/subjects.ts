@@ -27,7 +27,8 @@ import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
 import type { BatchMode } from "./program.ts";
 import { RowIdStorage } from "./row-id-storage.ts";
-import { VIOLATED } from "./sqlite-model.ts";
+import { type Expectation, VIOLATED } from "./sqlite-model.ts";
+import type { Columns } from "./table-values.ts";
 
 /** The event fields that the watches of all stores share. */
 export interface Events {
@@ -46,6 +47,8 @@ export interface Subject {
   readonly runtime?: Runtime;
   /** Waits for a promise. `needsRealTime`: it waits for another thread too. */
   settle<T>(promise: Promise<T>, needsRealTime?: boolean): Promise<T>;
+  /** Runs a transaction of the program in an app, in another process. */
+  call?(columns: Columns, expected: Expectation, isAborted: boolean): Promise<void>;
   /** Writes rows from outside the process. */
   load?(key: string, batch: RecordBatch, mode: BatchMode): Promise<void>;
   /** Reads a table from outside the process, once for each entry point. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { isKhonsuError, optional, type RowType, rowType } from "@khonsu/core";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { describeRows, TableGenerator, type TableGeneratorOptions } from "@khonsu/testkit/values";
+import { describeRows, TableGenerator, TYPE_CASES } from "@khonsu/testkit/values";
 import { type Data, Field, Int32, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { KEYS, type KeyKind, type Row, type TableName, textOf, type WholeRow } from "./program.ts";
 
@@ -19,7 +19,18 @@ const NULL = /^\[(\d+:)*null\]$/;
 const typeOf = (columns: object, key: readonly string[]) =>
   rowType(columns as never, { key: key.length === 1 ? key[0] : key } as never) as unknown as AnyType;
 
+const EVERY_TYPE = ["ordered", ...TYPE_CASES.map(({ make }) => make)] as const;
+
+/** Decides the columns and their values. It is plain data, so that an app in a node can get it. */
+export interface Columns {
+  readonly seed: number;
+  readonly keyKind: KeyKind;
+  /** Default: a few random types. */
+  readonly hasEveryType?: boolean | undefined;
+}
+
 export class TableValues {
+  readonly columns: Columns;
   readonly keyKind: KeyKind;
   readonly #generator: TableGenerator;
   /** For each table, a row type with `NARROW`, so row operations have to keep the other columns. */
@@ -32,9 +43,10 @@ export class TableValues {
   readonly #single: readonly AnyType[];
   readonly #descriptions = new Map<string, readonly string[]>();
 
-  constructor(seed: number, keyKind: KeyKind, options: TableGeneratorOptions) {
+  constructor({ seed, keyKind, hasEveryType }: Columns) {
+    this.columns = { seed, keyKind, hasEveryType };
     this.keyKind = keyKind;
-    this.#generator = new TableGenerator(seed, options);
+    this.#generator = new TableGenerator(seed, hasEveryType ? { columns: EVERY_TYPE } : {});
     const columns = [...this.#generator.schema.fields.slice(1), LONG_TEXT].map(({ name, type }) => [
       name,
       optional(type),

@@ -1,5 +1,4 @@
 /** Declares the model test of one kind of store. `KHONSU_SEED` sets the first seed. */
-import { TYPE_CASES } from "@khonsu/testkit/values";
 import { test } from "vitest";
 import { KEYS, type KeyKind, type ProgramOptions } from "./program.ts";
 import { runProgram } from "./run-program.ts";
@@ -7,7 +6,6 @@ import type { Subject } from "./subjects.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 const KEY_KINDS = Object.keys(KEYS) as KeyKind[];
-const EVERY_TYPE = ["ordered", ...TYPE_CASES.map(({ make }) => make)] as const;
 
 interface Size extends Omit<ProgramOptions, "keyKind"> {
   /** The number of programs. The first three cover each kind of key, many rows and each Arrow type. */
@@ -24,7 +22,7 @@ export function testSubject(name: string, open: (seed: number) => Promise<Subjec
         ...size,
         keyKind,
         hasManyRows: seed % 4 === 2,
-        ...(seed % 4 === 3 && { columns: EVERY_TYPE }),
+        hasEveryType: seed % 4 === 3,
       });
     } finally {
       await subject.close();
