@@ -244,9 +244,6 @@ importers:
       '@peculiar/x509':
         specifier: ^3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
@@ -302,6 +299,9 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
       axe-core:
         specifier: ^4.14.1
         version: 4.14.1
@@ -614,9 +614,6 @@ importers:
       '@khonsu/hash-ring':
         specifier: workspace:^
         version: link:../hash-ring
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
     devDependencies:
       '@bufbuild/protobuf':
         specifier: ^2.17.0
@@ -624,6 +621,9 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
 
   packages/consensus-etcd:
     dependencies:
@@ -668,9 +668,6 @@ importers:
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5
@@ -702,6 +699,9 @@ importers:
       '@types/damerau-levenshtein':
         specifier: ^1.0.0
         version: 1.0.2
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
 
   packages/flight:
     dependencies:
@@ -714,9 +714,6 @@ importers:
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
     devDependencies:
       '@connectrpc/connect-node':
         specifier: ^2.2.0
@@ -724,6 +721,9 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
 
   packages/hash-ring:
     dependencies:
@@ -802,9 +802,6 @@ importers:
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
       buffer:
         specifier: ^6.0.3
         version: 6.0.3
@@ -830,6 +827,9 @@ importers:
       '@khonsu/testkit':
         specifier: workspace:^
         version: link:../testkit
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
       assert:
         specifier: ^2.1.0
         version: 2.1.0
@@ -851,9 +851,6 @@ importers:
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
       cli-progress:
         specifier: ^3.12.0
         version: 3.12.0
@@ -882,6 +879,9 @@ importers:
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
       fast-check:
         specifier: ^4.10.2
         version: 4.10.2
@@ -891,9 +891,6 @@ importers:
       '@khonsu/core':
         specifier: workspace:^
         version: link:../core
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
     devDependencies:
       '@khonsu/properties':
         specifier: workspace:*
@@ -907,6 +904,9 @@ importers:
       '@khonsu/testkit':
         specifier: workspace:^
         version: link:../testkit
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
 
   packages/transport-connect:
     dependencies:
@@ -934,9 +934,6 @@ importers:
       '@khonsu/paxos':
         specifier: workspace:^
         version: link:../paxos
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
       ws:
         specifier: ^8.18.0
         version: 8.23.0
@@ -950,6 +947,9 @@ importers:
       '@types/ws':
         specifier: ^8.18.0
         version: 8.18.2
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
       esbuild:
         specifier: ^0.28.2
         version: 0.28.2

@@ -1,7 +1,7 @@
 /** Reads a file as one batch. Its types come from all rows, or from the key that the rows are written to. */
 import { buffer } from "node:stream/consumers";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, ownSchema, widestSchema } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import type { InputFormat } from "./source/formats.ts";
 import { listFiles } from "./source/list-files.ts";
 import { type FilesOptions, type SourceOptions, streamOf } from "./source/open-sources.ts";

@@ -3,7 +3,7 @@
  * middle columns are left out. Of many rows, the first and the last ones are shown. Numbers are aligned to
  * the right. Control characters are escaped, so that stored data cannot control the terminal.
  */
-import { DataType, type RecordBatch, type Schema } from "apache-arrow";
+import { DataType, type RecordBatch, type Schema } from "@khonsu/core/apache-arrow";
 import Table from "cli-table3";
 import colors from "picocolors";
 import stringWidth from "string-width";

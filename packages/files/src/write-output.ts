@@ -5,9 +5,9 @@
 
 import { once } from "node:events";
 import { fstatSync, writeFileSync } from "node:fs";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening, ownBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { type ArrowCompression, arrowBytes } from "./arrow/arrow-write.ts";
 import { type CsvStyle, csvHeader, csvRows } from "./csv/csv-write.ts";
 import { FileError } from "./file-error.ts";

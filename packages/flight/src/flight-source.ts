@@ -2,7 +2,7 @@
  * The interface that the Flight service requires of a source of Arrow batches. Applications can implement it.
  */
 import type { Http2ServerRequest } from "node:http2";
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 
 /** How a client names a flight: by a path, or by bytes whose meaning the source defines. */
 export type Descriptor =

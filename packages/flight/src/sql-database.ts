@@ -2,7 +2,7 @@
  * The interface that the Flight SQL service requires of a database. `@khonsu/sql` implements it over Khonsu's
  * tables, and applications can provide their own.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 
 export interface SqlDatabase {
   /** A session for one connection. */

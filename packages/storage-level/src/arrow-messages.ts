@@ -7,13 +7,19 @@
 
 import { batchForIpc } from "@khonsu/core";
 import {
+  DataType,
+  type Field,
+  type RecordBatch,
+  RecordBatchReader,
+  type Schema,
+} from "@khonsu/core/apache-arrow";
+import {
   decodeStream,
   type EncodedBatch,
   encodeFlatBatch,
   nameFields,
   StreamWriter,
 } from "@khonsu/core/values";
-import { DataType, type Field, type RecordBatch, RecordBatchReader, type Schema } from "apache-arrow";
 import { Buffer } from "./buffer.ts";
 
 /** Collects the messages of apache-arrow's writer. */

@@ -7,8 +7,8 @@
  * key, and an append adds a record after the last.
  */
 import type { CommitTimestamp } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { LargeMap } from "@khonsu/core/isolation";
-import type { RecordBatch } from "apache-arrow";
 import { type Format, VERSION } from "./format.ts";
 import { HEAD_KEY, segmentKey } from "./key-codec.ts";
 import { encodeHead, encodeShortHead } from "./record.ts";

@@ -3,7 +3,7 @@
  * the last value of a key has to be written: a key that was put ten times is encoded once.
  */
 import type { CommitTimestamp, Mutation, RowsCommitRecord, RowsMutation } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { TableChange } from "./tables/table-change.ts";
 
 /** The effect of a group on one key. */

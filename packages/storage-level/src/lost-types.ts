@@ -3,9 +3,9 @@
  * be derived from the values, so the key is unreadable unless the caller supplies them.
  */
 
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { columnsWithLostTypes } from "@khonsu/core/internal";
 import { layoutOf, ownSchema } from "@khonsu/core/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { corrupt, quoted } from "./failures.ts";
 import type { SchemaMessages } from "./schema-table.ts";

@@ -1,6 +1,6 @@
 /** The options of `LevelStorage`, which are the same in Node and in browsers. */
 import { KhonsuError, type LoadProgress } from "@khonsu/core";
-import type { Schema } from "apache-arrow";
+import type { Schema } from "@khonsu/core/apache-arrow";
 
 export interface LevelStorageOptions {
   /** The directory of the database, or its name in a browser. It is created if it does not exist. */

@@ -3,8 +3,8 @@
  * reference to a schema also deletes its record, so that the database has records only for schemas in use.
  */
 
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { assertRowsFit, sameSchema } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { Buffer } from "./buffer.ts";
 import { schemaKey } from "./key-codec.ts";

@@ -11,7 +11,7 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 const LISTS = /^export (?:type )?\{([^}]*)\}/gm;
 const DECLARATIONS =
   /^export (?:abstract |async |declare )*(?:class|const|enum|function\*?|interface|type|\* as) (\w+)/gm;
-const WHOLE_MODULES = /^export (?:type )?\* from "([^"]*)"/gm;
+const WHOLE_MODULES = /^export (?:type )?\* from "(?!apache-arrow")([^"]*)"/gm;
 
 function exportsOf(file: string): string[] {
   const text = readFileSync(file, "utf8").replaceAll(/\/\*.*?\*\/|^\s*\/\/[^\n]*/gms, "");

@@ -28,7 +28,12 @@ interface Manifest {
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
 /** These only connect the packages of this project. So does `core/tables`, but public types refer to it. */
-const INTERNAL = ["@khonsu/core/replication", "@khonsu/cluster/time-format", "@khonsu/cluster/wire"];
+const INTERNAL = [
+  "@khonsu/core/apache-arrow",
+  "@khonsu/core/replication",
+  "@khonsu/cluster/time-format",
+  "@khonsu/cluster/wire",
+];
 
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   const folders = ["packages", "apps"].flatMap((group) =>

@@ -6,8 +6,8 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { type CommitTimestamp, Khonsu, type ScanOptions } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { LevelStorage } from "@khonsu/storage-level";
-import type { RecordBatch } from "apache-arrow";
 import { checkPresent } from "./embedded-store.ts";
 import type { ClientWatchOptions, WatchEvent } from "./store-client.ts";
 import { copyStore, stampOf } from "./store-copy.ts";

@@ -1,9 +1,9 @@
 /** Reads the selected keys in one read-only transaction. */
 
 import type { ScanOptions } from "@khonsu/core";
+import { Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchOfRows, buildColumn, type PlainRow, parseSchema } from "@khonsu/files/values";
-import { Field, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { readingOptions } from "../commands/flags/consistency-flags.ts";
 import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
 import type { StoreClient } from "./store-client.ts";

@@ -10,8 +10,8 @@ import type {
   OpenTransaction,
   TransactionContext,
 } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { UploadingStore } from "@khonsu/core/tables";
-import type { RecordBatch } from "apache-arrow";
 
 export type RescueReport = NonNullable<ClusterTransaction["rescueReport"]>;
 

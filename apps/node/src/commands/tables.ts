@@ -1,5 +1,5 @@
 /** `khonsu tables` and `khonsu describe`: list the tables, and the columns of one table. */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { Command } from "commander";
 import type { StoreClient } from "../client/store-client.ts";
 import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";

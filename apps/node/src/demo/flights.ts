@@ -3,7 +3,7 @@
  * one slot are the table of one key, and each has its own gate in that slot.
  */
 import { rowType } from "@khonsu/core";
-import { Float32, Int16, Int32, makeData, RecordBatch, Struct } from "apache-arrow";
+import { Float32, Int16, Int32, makeData, RecordBatch, Struct } from "@khonsu/core/apache-arrow";
 
 export const SLOT_COUNT = 96;
 export const FLIGHTS_PREFIX = "flights/";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import { tableFromIPC } from "apache-arrow";
+import { tableFromIPC } from "@khonsu/core/apache-arrow";
 import {
   addFlights,
   Flight,

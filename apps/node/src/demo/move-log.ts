@@ -3,7 +3,7 @@
  * flights have moved to each slot, so a partial commit is detected.
  */
 import { rowType } from "@khonsu/core";
-import { Int16, Int32, type RecordBatch } from "apache-arrow";
+import { Int16, Int32, type RecordBatch } from "@khonsu/core/apache-arrow";
 import { movesTo } from "./flights.ts";
 
 /** Every log's key begins with this. A store with a single log keeps it under the prefix itself. */

@@ -1,9 +1,10 @@
 /** Runs a statement of `khonsu sql` on the node, so that only its result travels. */
+
+import { Table } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import { toRecordBatch } from "@khonsu/core/values";
 import { type FlightAction, type FlightCall, FlightError } from "@khonsu/flight";
 import type { SqlDatabase } from "@khonsu/sql";
-import { Table } from "apache-arrow";
 import { encodeFrame, SQL_ACTION, type SqlFrame, type SqlRequest, TRANSACTION_STEPS } from "./sql-frames.ts";
 import { SqlTransactions } from "./sql-transactions.ts";
 

@@ -1,6 +1,7 @@
 /** The messages of the Flight action by which `khonsu sql` runs a statement on a node. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { decodeBatches, encodeBatches } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 export const SQL_ACTION = "khonsu.sql";
 

@@ -3,6 +3,7 @@
  * columns. The ticket of a flight is its name.
  */
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { type RecordBatch, Table } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
 import { assertSchemaFits } from "@khonsu/core/values";
@@ -17,7 +18,6 @@ import {
   type Rows,
   type SentRows,
 } from "@khonsu/flight";
-import { type RecordBatch, Table } from "apache-arrow";
 import { storedColumns } from "../client/tables/stored-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 

@@ -1,8 +1,8 @@
 /** Encodes keys and their rows as a backup. A reader can verify that it is complete (BK-2). */
 import type { TransactionContext } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
 import { type Definition, type Entry, Frame } from "../gen/backup/backup.ts";
 import { encodeParts } from "../session/uploads/parts.ts";

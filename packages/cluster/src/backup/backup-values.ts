@@ -1,7 +1,8 @@
 /** Reads the values of a backup for a restore, with one frame in memory at a time. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { storedDefinition, type TableDefinition } from "@khonsu/core/tables";
 import { concatWidening } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { BackupManifest } from "./backup-frames.ts";
 import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
 

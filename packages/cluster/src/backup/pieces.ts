@@ -1,6 +1,7 @@
 /** Splits a batch by encoded size. Only programs written for an earlier release use this. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, withUsedValues } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 /** If both halves keep more than this share of the bytes, splitting further gains nothing. */
 const SHARED = 0.9;

@@ -2,9 +2,10 @@
  * Reads a backup: its entries in order, then the manifest, which must agree with them (BK-2). A backup
  * without a manifest, or with bytes after it, is not complete.
  */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { decodeDefinition } from "@khonsu/core/tables";
 import { concatWidening, decodeBatches, encodeBatches } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { Frame, type Manifest } from "../gen/backup/backup.ts";
 import { checkKey, decode } from "../wire/fields.ts";
 import type { BackupManifest } from "./backup-frames.ts";

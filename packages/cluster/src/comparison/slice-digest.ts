@@ -4,8 +4,9 @@
  * Rows are hashed by their values and summed, so the result does not depend on chunks, dictionaries, the
  * order of rows or the bytes underlying nulls (RC-2).
  */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { chunksOf, type Identity, identityReader } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { RowError, wrapRowErrors } from "../shard/row-error.ts";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";

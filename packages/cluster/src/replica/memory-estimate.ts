@@ -3,6 +3,7 @@
  * replica, and again at each restart. The constants are rounded up from measurements.
  */
 import { isKhonsuError } from "@khonsu/core";
+import { DataType, type Field, type RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   decodeDefinition,
   decodeTableChange,
@@ -20,7 +21,6 @@ import {
   nullRowBytes,
   rowCount,
 } from "@khonsu/core/values";
-import { DataType, type Field, type RecordBatch } from "apache-arrow";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { keyOf } from "../shard/tables/table-writes.ts";

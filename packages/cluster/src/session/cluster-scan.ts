@@ -2,10 +2,11 @@
  * A scan over a cluster. It fetches the keys of each shard page by page, merges them in order, and adds the
  * transaction's own writes. All fetched keys count as read.
  */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { ScannedKeys } from "../locks/read-ranges.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";

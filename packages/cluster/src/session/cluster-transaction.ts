@@ -18,6 +18,7 @@ import {
   type TableOptions,
   type WriteOptions,
 } from "@khonsu/core";
+import type { RecordBatch, Table } from "@khonsu/core/apache-arrow";
 import { checkCount, silence } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
@@ -45,7 +46,6 @@ import {
   upsertPolicy,
 } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
-import type { RecordBatch, Table } from "apache-arrow";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";

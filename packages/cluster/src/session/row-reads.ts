@@ -1,8 +1,9 @@
 /** The individual rows that a transaction has read. Reading a row again returns the same result. */
+
+import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
 import { isSameKeyName } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { byCodeUnits, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 
 export interface FoundRow {

@@ -1,8 +1,8 @@
 /** Finds the column that caused a schema mismatch. A shard's refusal has only the key and the error code. */
 import { isKhonsuError } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import type { ClusterState } from "./cluster-state.ts";
 import { probeVersion } from "./feature-versions.ts";
 import { runsOf } from "./operations.ts";

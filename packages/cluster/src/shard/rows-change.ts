@@ -1,5 +1,6 @@
 /** A change to individual rows of a table, which are identified by a key column. */
 
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type ChangePart, RowList } from "@khonsu/core/tables";
 import {
   checkRows,
@@ -9,7 +10,6 @@ import {
   type KeyValue,
   type StoredValue,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 export interface RowsChange {
   readonly keyColumn: string;

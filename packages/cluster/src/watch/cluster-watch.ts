@@ -7,10 +7,10 @@
  * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
 import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { refuseUnknownBounds } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { toBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { ClusterError } from "../errors.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { partsOf } from "../session/parts.ts";

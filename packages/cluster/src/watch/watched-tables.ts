@@ -3,9 +3,9 @@
  * caches it so that it can show the whole table with every change.
  */
 import type { ChangedRows } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { columnsOfKey } from "@khonsu/core/tables";
 import { concatWidening, findRows, narrowed, toBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { ChangeSet } from "../shard/changes.ts";
 import { decodeRows, type RowsChange } from "../shard/rows-change.ts";
 import { ShardValue } from "../shard/values/shard-value.ts";

@@ -3,7 +3,6 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { batchForIpc } from "@khonsu/core";
-import { concatWidening, retypeBatch } from "@khonsu/core/values";
 import {
   CompressionType,
   type DataType,
@@ -12,7 +11,8 @@ import {
   RecordBatchStreamWriter,
   type RecordBatchWriter,
   DataType as Types,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { concatWidening, retypeBatch } from "@khonsu/core/values";
 import { compressZstd } from "../source/zstd.ts";
 import { compressLz4 } from "./lz4-frame.ts";
 

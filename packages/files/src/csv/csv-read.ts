@@ -2,7 +2,7 @@
  * Reads CSV as RecordBatches. An empty cell is null, and a quoted empty cell is empty text. The encoding, the
  * separator, the header, and the form of numbers and dates are detected from the file.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type Cells, MISSING } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";

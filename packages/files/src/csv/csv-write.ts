@@ -2,7 +2,7 @@
  * Writes batches as CSV. Null is an empty cell, and empty text is a quoted one. Lists, structs and maps are
  * written as JSON.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { toText } from "../values/plain.ts";
 import { columnReaders } from "../values/rows.ts";
 import { isMissingWord } from "./cell-types.ts";

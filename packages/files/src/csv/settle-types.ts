@@ -1,5 +1,5 @@
 /** Decides the types of CSV columns after all cells of all files have been examined. */
-import { Bool, DateDay, Float64, Int64, Timestamp, TimeUnit, Utf8 } from "apache-arrow";
+import { Bool, DateDay, Float64, Int64, Timestamp, TimeUnit, Utf8 } from "@khonsu/core/apache-arrow";
 import type { Judgement } from "../text/column-plan.ts";
 import type { TextOptions } from "../text/text-options.ts";
 import type { DateOrder } from "../values/cell-format.ts";

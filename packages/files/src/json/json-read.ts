@@ -1,5 +1,5 @@
 /** Reads JSON as RecordBatches. The file has one object per line or a list of objects. */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { Cells } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";

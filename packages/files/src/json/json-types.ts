@@ -1,5 +1,15 @@
 /** Determines the type of a JSON column, or of a part of one, from all its values. */
-import { Bool, type DataType, Field, Float64, Int64, List, Struct, Uint64, Utf8 } from "apache-arrow";
+import {
+  Bool,
+  type DataType,
+  Field,
+  Float64,
+  Int64,
+  List,
+  Struct,
+  Uint64,
+  Utf8,
+} from "@khonsu/core/apache-arrow";
 import { type Cells, JSON_NESTED, JSON_NUMBER, JSON_WORD, MISSING } from "../text/cells.ts";
 import { longNumber, quickNumber, quickWhole } from "../text/quick-values.ts";
 import { RowFault } from "../text/scanner.ts";

@@ -2,7 +2,7 @@
  * Encodes a column of categories with its own dictionary. parquet-wasm would list the values in the order of
  * their first use and omit unused ones, and pandas takes the order of categories from the dictionary page.
  */
-import { type Data, type Dictionary, Type, DataType as Types } from "apache-arrow";
+import { type Data, type Dictionary, Type, DataType as Types } from "@khonsu/core/apache-arrow";
 import { type Chunk, COLUMN, PAGE } from "./footer.ts";
 import { encodeStruct, ThriftStruct, type ThriftValue, thrift, writeVarint } from "./thrift.ts";
 

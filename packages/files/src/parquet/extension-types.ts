@@ -1,5 +1,5 @@
 /** Maps Parquet's UUID and JSON to the canonical extension types of Arrow, which parquet-wasm does not. */
-import { type Field, type Schema, Type, DataType as Types } from "apache-arrow";
+import { type Field, type Schema, Type, DataType as Types } from "@khonsu/core/apache-arrow";
 import { leafFields } from "../values/map-columns.ts";
 import { ELEMENT } from "./footer.ts";
 import { ThriftStruct, thrift } from "./thrift.ts";

@@ -11,7 +11,7 @@ import {
   Timestamp,
   TimeUnit,
   DataType as Types,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { typeText } from "../values/type-text.ts";
 import { ELEMENT, FIXED_BYTES, INT96, INTERVAL } from "./footer.ts";
 import { type ThriftStruct, thrift } from "./thrift.ts";

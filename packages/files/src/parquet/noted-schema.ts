@@ -1,6 +1,7 @@
 /** The Arrow schema that writers record in the metadata of a Parquet file, as an IPC message in base64. */
+
+import { RecordBatchReader, Schema } from "@khonsu/core/apache-arrow";
 import { nameFields, openMessage } from "@khonsu/core/values";
-import { RecordBatchReader, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
 
 export const ARROW_SCHEMA = "ARROW:schema";

@@ -2,9 +2,16 @@
  * Reads Parquet as RecordBatches. This module reads the footer and checks the pages. parquet-wasm then
  * decodes each row group as a small file of its own, whose footer avoids the library's known bugs.
  */
+
+import {
+  type Data,
+  type RecordBatch,
+  RecordBatchReader,
+  Schema,
+  DataType as Types,
+} from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { checkRows, emptyBatch, nameFields, toRecordBatch } from "@khonsu/core/values";
-import { type Data, type RecordBatch, RecordBatchReader, Schema, DataType as Types } from "apache-arrow";
 import type { PlainFile } from "../source/plain-file.ts";
 import { fieldsOf, type Mapping, mapColumns } from "../values/map-columns.ts";
 import { markExtensions } from "./extension-types.ts";

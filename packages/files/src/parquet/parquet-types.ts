@@ -22,7 +22,7 @@ import {
   DataType as Types,
   Utf8,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { FileError } from "../file-error.ts";
 import { buildColumn } from "../values/build-column.ts";
 import { isNarrow, withIndices } from "../values/dictionaries.ts";

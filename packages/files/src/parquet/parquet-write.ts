@@ -4,10 +4,10 @@
  */
 
 import { batchForIpc } from "@khonsu/core";
+import { type Data, type Dictionary, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import { RowStore } from "@khonsu/core/internal";
 import { concatWidening } from "@khonsu/core/values";
-import { type Data, type Dictionary, type RecordBatch, Schema } from "apache-arrow";
 import { arrowWriter } from "../arrow/arrow-write.ts";
 import { FileError } from "../file-error.ts";
 import { leafFields } from "../values/map-columns.ts";

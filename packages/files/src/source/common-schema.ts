@@ -7,7 +7,7 @@ import {
   type TimeUnit,
   DataType as Types,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { FileError } from "../file-error.ts";
 import { commonField } from "../values/common-type.ts";
 import { fieldsOf, mapType } from "../values/map-columns.ts";

@@ -2,8 +2,8 @@
 
 import { unescape as decode } from "node:querystring";
 import { concatBatches } from "@khonsu/core";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { csvLayout } from "../csv/csv-read.ts";
 import { readTable } from "../text/read-table.ts";
 import type { TextOptions } from "../text/text-options.ts";

@@ -2,8 +2,9 @@
  * Reads several files as one table. The schemas are compared, and the types of text columns decided, before
  * the first row is returned.
  */
+
+import { type RecordBatch, Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { ownSchema } from "@khonsu/core/values";
-import { type RecordBatch, Schema, TimeUnit } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import { fitBatch } from "../values/fit-batch.ts";
 import { schemaText } from "../values/type-text.ts";

@@ -1,6 +1,6 @@
 /** Reads batches from a file or from standard input, in any supported format and compression. */
 import { stat } from "node:fs/promises";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { TextOptions } from "../text/text-options.ts";
 import { STANDARD } from "./formats.ts";
 import type { SourceOptions } from "./open-sources.ts";

@@ -1,7 +1,8 @@
 /** One file of a table in any format: its columns, and its rows as those of a schema. */
+
+import { Field, type RecordBatch } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import { emptyBatch, readMessages, type StreamMessage } from "@khonsu/core/values";
-import { Field, type RecordBatch } from "apache-arrow";
 import { messagesOfFile, messagesOfStream } from "../arrow/arrow-messages.ts";
 import { FileError } from "../file-error.ts";
 import { parquetBatches } from "../parquet/parquet-read.ts";

@@ -2,7 +2,7 @@
  * Builds an Arrow column from cells. Most types convert cells directly from their bytes; the others collect
  * plain values first.
  */
-import type { Data, Field } from "apache-arrow";
+import type { Data, Field } from "@khonsu/core/apache-arrow";
 import { shown } from "../values/build-column.ts";
 import { type Cells, JSON_NESTED, JSON_NUMBER, JSON_WORD, MISSING } from "./cells.ts";
 import type { ColumnPlan } from "./column-plan.ts";

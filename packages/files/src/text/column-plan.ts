@@ -2,7 +2,7 @@
  * How a column of a file is converted: its target field, its position in the file, and the format of its
  * cells.
  */
-import type { Field } from "apache-arrow";
+import type { Field } from "@khonsu/core/apache-arrow";
 import type { CellFormat } from "../values/cell-format.ts";
 
 export interface ColumnPlan {

@@ -8,7 +8,7 @@ import {
   TimeUnit,
   Type,
   DataType as Types,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { isMissingWord } from "../csv/cell-types.ts";
 import type { CellFormat } from "../values/cell-format.ts";
 import { type FixedValues, fixedValues, ValueError } from "../values/fixed-value.ts";

@@ -2,7 +2,7 @@
  * Builds a column of all remaining types, such as lists, structs, maps, dictionaries and bytes, from plain
  * values.
  */
-import type { Data } from "apache-arrow";
+import type { Data } from "@khonsu/core/apache-arrow";
 import { parseJson, plainNumber } from "../json/parse-json.ts";
 import { buildColumn, CellError } from "../values/build-column.ts";
 import type { CellFormat } from "../values/cell-format.ts";

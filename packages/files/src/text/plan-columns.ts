@@ -2,7 +2,7 @@
  * Decides the columns of the batches that a file is converted to: the file's own columns, or those of a
  * schema, matched by name.
  */
-import { Field, Schema } from "apache-arrow";
+import { Field, Schema } from "@khonsu/core/apache-arrow";
 import { typeText } from "../values/type-text.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import type { Layout } from "./layout.ts";

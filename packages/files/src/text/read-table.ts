@@ -3,8 +3,9 @@
  * to convert the values. If the bytes can be read only once, the types come from the first rows, and a later
  * cell that does not fit is an error.
  */
+
+import { DataType, type RecordBatch, Schema, Type } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { DataType, type RecordBatch, Schema, Type } from "apache-arrow";
 import { FileError } from "../file-error.ts";
 import type { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";

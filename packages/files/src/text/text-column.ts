@@ -1,5 +1,5 @@
 /** Builds a column of text. It copies the bytes of all cells into one buffer. */
-import { type Data, makeData, Type } from "apache-arrow";
+import { type Data, makeData, Type } from "@khonsu/core/apache-arrow";
 import { type Cells, JSON_ESCAPED, JSON_NESTED, QUOTED_ESCAPED, QUOTED_TWICE } from "./cells.ts";
 import { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";

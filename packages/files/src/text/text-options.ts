@@ -1,5 +1,5 @@
 /** The options for reading text files, CSV and JSON. Missing options are detected from the file. */
-import type { Schema } from "apache-arrow";
+import type { Schema } from "@khonsu/core/apache-arrow";
 
 /**
  * The bytes of a file. A function returns them from the beginning at each call, so the whole file can be

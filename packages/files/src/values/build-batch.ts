@@ -1,5 +1,5 @@
 /** Builds a RecordBatch from rows of plain values, and infers the schema of JSON rows if none is given. */
-import { uncheckedBatch } from "@khonsu/core/internal";
+
 import {
   Bool,
   type DataType,
@@ -12,7 +12,8 @@ import {
   Schema,
   Struct,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
 import { buildColumn } from "./build-column.ts";
 import type { Plain } from "./plain.ts";
 

@@ -3,6 +3,15 @@
  * value that does not fit its type is rejected with its row number. The underlying typed arrays would
  * truncate it without an error.
  */
+
+import {
+  type Data,
+  type DataType,
+  type Dictionary,
+  type Field,
+  type FixedSizeList,
+  Type,
+} from "@khonsu/core/apache-arrow";
 import {
   type BufferArray,
   bytesColumn,
@@ -13,14 +22,6 @@ import {
   structColumn,
 } from "@khonsu/core/internal";
 import { indexCapacity } from "@khonsu/core/values";
-import {
-  type Data,
-  type DataType,
-  type Dictionary,
-  type Field,
-  type FixedSizeList,
-  Type,
-} from "apache-arrow";
 import type { CellFormat } from "./cell-format.ts";
 import { bytesOf, fixedValues, ValueError } from "./fixed-value.ts";
 import { type Plain, toJson } from "./plain.ts";

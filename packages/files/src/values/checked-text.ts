@@ -1,9 +1,9 @@
 /** Checks the text that is written to the UUID and JSON columns of a table. */
 
+import type { Data, Field, RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { KhonsuError } from "@khonsu/core/errors";
 import { canonicalUuid, holdsText, isJson, textTypeOf, uncheckedBatch } from "@khonsu/core/internal";
 import { toRecordBatch } from "@khonsu/core/values";
-import type { Data, Field, RecordBatch, Schema } from "apache-arrow";
 import { printable } from "../printable.ts";
 import { buildColumn } from "./build-column.ts";
 import { columnReaders } from "./rows.ts";

@@ -2,7 +2,7 @@
  * Converts dates, times and durations to text and back without loss, in every unit of Arrow. The integers
  * stay bigints and are never converted to doubles.
  */
-import { TimeUnit } from "apache-arrow";
+import { TimeUnit } from "@khonsu/core/apache-arrow";
 import type { DateOrder } from "./cell-format.ts";
 import {
   compactDays,

@@ -18,7 +18,7 @@ import {
   Type,
   DataType as Types,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { isTextType } from "./build-column.ts";
 import { isBytesType } from "./fit-batch.ts";
 import { fieldsOf, withFields } from "./map-columns.ts";

@@ -1,6 +1,7 @@
 /** Changes the index type of a dictionary column. */
+
+import { Data, type DataType, Dictionary, DataType as Types } from "@khonsu/core/apache-arrow";
 import { indexCapacity } from "@khonsu/core/values";
-import { Data, type DataType, Dictionary, DataType as Types } from "apache-arrow";
 
 export function isNarrow(type: DataType): type is Dictionary {
   return Types.isDictionary(type) && type.indices.bitWidth < 32;

@@ -4,8 +4,6 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { uncheckedBatch } from "@khonsu/core/internal";
-import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
@@ -14,7 +12,9 @@ import {
   Schema,
   Type,
   DataType as Types,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import { FileError } from "../file-error.ts";
 import type { PlainRow } from "./build-batch.ts";
 import { buildColumn, CellError, isTextType } from "./build-column.ts";

@@ -1,5 +1,5 @@
 /** Writes values of fixed width into a buffer: numbers, booleans, decimals, dates, times and durations. */
-import { setDecimal } from "@khonsu/core/internal";
+
 import {
   type DataType,
   type Date_,
@@ -18,7 +18,8 @@ import {
   Type,
   DataType as Types,
   vectorFromArray,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { setDecimal } from "@khonsu/core/internal";
 import type { CellFormat } from "./cell-format.ts";
 import { parseDate, parseDuration, parseTime, parseTimestamp } from "./civil-time.ts";
 import { withCentury } from "./moment-text.ts";

@@ -1,5 +1,5 @@
 /** Replaces parts of columns at any depth, and rebuilds the types around them. */
-import { uncheckedBatch } from "@khonsu/core/internal";
+
 import {
   Data,
   type DataType,
@@ -15,7 +15,8 @@ import {
   Type,
   DataType as Types,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
 
 /**
  * Returns the replacement of a column or of a part of it, or `data` itself. It gets children before their

@@ -2,7 +2,7 @@
  * Reads Arrow values of every type as plain values. It does not use apache-arrow's accessors, because they
  * return times as milliseconds in a double and decimals without their point.
  */
-import { bytesAt, decimalAt, entryAt, isBitSet, itemsAt, memberAt } from "@khonsu/core/internal";
+
 import {
   type Data,
   type DataType,
@@ -21,7 +21,8 @@ import {
   TimeUnit,
   Type,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { bytesAt, decimalAt, entryAt, isBitSet, itemsAt, memberAt } from "@khonsu/core/internal";
 import { dateText, durationText, timestampText, timeText } from "./civil-time.ts";
 import type { Plain } from "./plain.ts";
 

@@ -1,6 +1,6 @@
 /** Converts the rows of a batch to plain objects. */
 import { batchForIpc } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { PlainRow } from "./build-batch.ts";
 import { type Reader, readerOf } from "./read-value.ts";
 

@@ -39,7 +39,7 @@ import {
   Uint32,
   Uint64,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { FileError } from "../file-error.ts";
 
 const SIMPLE: Readonly<Record<string, () => DataType>> = {

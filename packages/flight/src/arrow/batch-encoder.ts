@@ -4,15 +4,6 @@
  */
 import { batchForIpc } from "@khonsu/core";
 import {
-  assertSchemaFits,
-  emptyBatch,
-  gatherRows,
-  ownSchema,
-  retypeBatch,
-  toRecordBatch,
-  wholeRanges,
-} from "@khonsu/core/values";
-import {
   type Data,
   Field,
   Message,
@@ -21,7 +12,16 @@ import {
   RecordBatchStreamWriter,
   Schema,
   Struct,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import {
+  assertSchemaFits,
+  emptyBatch,
+  gatherRows,
+  ownSchema,
+  retypeBatch,
+  toRecordBatch,
+  wholeRanges,
+} from "@khonsu/core/values";
 
 /** A message: the flatbuffer without marker and length, and the pieces of its body in order. */
 export interface ArrowMessage {

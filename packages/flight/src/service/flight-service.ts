@@ -1,7 +1,7 @@
 /** The Flight methods. Flight SQL commands go to the SQL flights, and everything else to the source. */
 import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import type { Decompress } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { BatchEncoder, schemaBytes, schemaMessage } from "../arrow/batch-encoder.ts";
 import { encodeFlightData } from "../arrow/flight-data.ts";
 import { FlightError, invalid, unsupported } from "../flight-error.ts";

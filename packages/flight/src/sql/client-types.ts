@@ -10,7 +10,7 @@ import {
   TimeUnit,
   Type,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 
 /**
  * JDBC sends milliseconds regardless of the declared unit. Other clients send the type of their own values.

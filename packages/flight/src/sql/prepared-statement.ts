@@ -1,5 +1,5 @@
 /** A prepared statement of a client, and the transaction that it runs in. */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { invalid } from "../flight-error.ts";
 import type { FlightCall } from "../flight-source.ts";
 import type { SqlStatement } from "../sql-database.ts";

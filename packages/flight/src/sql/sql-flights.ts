@@ -4,8 +4,8 @@
  */
 import { Readable } from "node:stream";
 import { create, isMessage, toBinary } from "@bufbuild/protobuf";
+import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
 import { toRecordBatch } from "@khonsu/core/values";
-import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { FlightError, invalid, unsupported } from "../flight-error.ts";
 import type { Descriptor, Flight, FlightAction, FlightCall, Rows, SentRows } from "../flight-source.ts";
 import * as pb from "../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";

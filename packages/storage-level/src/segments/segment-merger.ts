@@ -4,7 +4,7 @@
  * crash cannot separate them (SF-7).
  */
 import { type CommitTimestamp, concatBatches } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { Segment, StoreContents } from "../contents.ts";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";

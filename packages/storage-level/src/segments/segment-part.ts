@@ -1,5 +1,5 @@
 /** Encodes chunks of rows for segments and for the records of tables. */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { type Encoded, encodeBatch, encodeStream, hasDictionary } from "../arrow-messages.ts";
 import { SEGMENT_KIND } from "../record.ts";
 import { SEALED_BYTES } from "./merge-policy.ts";

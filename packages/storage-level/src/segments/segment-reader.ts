@@ -2,8 +2,9 @@
  * Decodes segment records. It checks the checksum again, because the disk may have changed since the check at
  * open.
  */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { assertRowsFit, type TableRow, toRecordBatch } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { decodeBatches, decodeSingleBatches, decodeStreams } from "../arrow-messages.ts";
 import { corrupt, quoted } from "../failures.ts";
 import {

@@ -3,9 +3,9 @@
  * ones, except that a chunk already has the changes up to its timestamp (SF-16).
  */
 import type { CommitTimestamp, StoredEntry } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { checkCells, type RowChange, type RowStore, restoreRows, viewOfRows } from "@khonsu/core/internal";
 import type { TableChunk } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { StoreContents } from "../contents.ts";
 import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";

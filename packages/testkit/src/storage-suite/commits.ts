@@ -1,6 +1,6 @@
 /** Short functions for the commits that the suites write. */
 import type { CommitRecord, CommitTimestamp, Mutation } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 
 /** A commit at `timestamp`. */
 export function commit(timestamp: number, ...mutations: Mutation[]): CommitRecord {

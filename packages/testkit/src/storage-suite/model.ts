@@ -1,7 +1,7 @@
 /** A simple model of a storage: the contents after some commits. The suite compares every storage with it. */
 import assert from "node:assert/strict";
 import type { CommitRecord, Storage } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { columnsOf, describeSchema } from "./rows.ts";
 
 export interface ModelValue {

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { Khonsu, optional, rowType, type Transaction } from "@khonsu/core";
-import { Float64, Int32, Utf8 } from "apache-arrow";
+import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import type { Random } from "../values/random.ts";
 import { type StorageMedium, type StorageSuiteOptions, withMedium } from "./harness.ts";
 import { forRandomHistories } from "./random-histories.ts";

@@ -2,7 +2,7 @@
  * Converts batches to plain values, so that written and read data compare by rows, however they are split
  * into chunks.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 
 /** The rows of `chunks`, each an array of plain values in column order. */
 export function rowsOf(chunks: readonly RecordBatch[]): unknown[][] {

@@ -33,7 +33,7 @@ import {
   Utf8View,
   Vector,
   vectorFromArray,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 
 /** A batch of `rows` rows with the columns `id` and `value`. The ids begin at `from`. */
 export function numbered(from: number, rows = 1): RecordBatch {

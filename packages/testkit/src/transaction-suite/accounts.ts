@@ -1,6 +1,6 @@
 /** A small table that several files of cases use. */
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { run } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 

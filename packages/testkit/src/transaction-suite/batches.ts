@@ -1,5 +1,5 @@
 /** The batches of the suite, with the columns id and value. */
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { type RecordBatch, tableFromArrays } from "@khonsu/core/apache-arrow";
 
 export type Row = readonly [id: number, value: number];
 

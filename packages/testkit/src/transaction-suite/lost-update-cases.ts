@@ -1,7 +1,7 @@
 /** No combination of a read and a write loses an update under read committed (RW-11). */
 import assert from "node:assert/strict";
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";

@@ -1,7 +1,7 @@
 /** Several operations of one transaction on one table. None may weaken what another one guarantees. */
 import assert from "node:assert/strict";
 import { type IsolationLevel, list, optional, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";

@@ -1,7 +1,7 @@
 /** Cases with single rows of a table. */
 import assert from "node:assert/strict";
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { interleave } from "./interleave.ts";
 import { type Cases, rejectsWith } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";

@@ -13,7 +13,7 @@ import {
   Struct,
   TimestampNanosecond,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
 

@@ -4,8 +4,15 @@
  * dictionaries in several pieces, and dense unions whose children are out of order.
  */
 
+import {
+  type Data,
+  type DataType,
+  type Dictionary,
+  makeData,
+  type Union,
+  Vector,
+} from "@khonsu/core/apache-arrow";
 import { childTypes, hasLargeOffsets, indexCapacity, layoutOf } from "@khonsu/core/values";
-import { type Data, type DataType, type Dictionary, makeData, type Union, Vector } from "apache-arrow";
 import type { Random } from "./random.ts";
 
 /**

@@ -2,7 +2,6 @@
  * Makes random plain values of an Arrow type, and turns Arrow data into plain values to compare them with.
  */
 
-import { childTypes, layoutOf } from "@khonsu/core/values";
 import {
   type Data,
   type DataType,
@@ -12,7 +11,8 @@ import {
   StructRow,
   Type,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { childTypes, layoutOf } from "@khonsu/core/values";
 import { type Model, widthOf } from "./build-data.ts";
 import type { Random } from "./random.ts";
 

@@ -2,8 +2,9 @@
  * Reads Arrow data back into the models of `build-data.ts`. Unlike apache-arrow's `get`, it keeps every bit,
  * such as nanoseconds and the payload of a NaN.
  */
+
+import type { Data, FixedSizeList, RecordBatch, Union } from "@khonsu/core/apache-arrow";
 import { childTypes, layoutOf, xxHash32 } from "@khonsu/core/values";
-import type { Data, FixedSizeList, RecordBatch, Union } from "apache-arrow";
 import { type Model, widthOf } from "./build-data.ts";
 
 /** Longer byte strings are described by their length and hash. */

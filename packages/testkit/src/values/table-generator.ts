@@ -2,7 +2,7 @@
  * Generates the rows of a table with real values. A row is a function of its id and its stamp, so a model of
  * a store needs to keep only these two numbers, and a reader can check every other column against them.
  */
-import { concatWidening } from "@khonsu/core/values";
+
 import {
   Binary,
   type DataType,
@@ -19,7 +19,8 @@ import {
   Uint8,
   Utf8,
   Utf8View,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { concatWidening } from "@khonsu/core/values";
 import { buildData, buildSliced, DictionaryFull, type Model } from "./build-data.ts";
 import { randomModels } from "./models.ts";
 import { Random } from "./random.ts";

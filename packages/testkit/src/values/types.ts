@@ -3,8 +3,8 @@
  * test compares the names with the exports. So it fails if a new version of apache-arrow adds a type without
  * a case here.
  */
-import * as arrow from "apache-arrow";
-import { type DataType, Field } from "apache-arrow";
+import * as arrow from "@khonsu/core/apache-arrow";
+import { type DataType, Field } from "@khonsu/core/apache-arrow";
 import type { Random } from "./random.ts";
 
 const { DateUnit, IntervalUnit, Precision, TimeUnit, UnionMode } = arrow;

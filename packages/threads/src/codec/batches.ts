@@ -2,10 +2,11 @@
  * Writes and reads Arrow data. Small batches are copied into the entry. Each large column goes into its own
  * shared buffer, which all replicas use without a copy, even when a later value has the same column (TH-11).
  */
+
+import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { batchOfColumns, encodeStream } from "@khonsu/core/replication";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import { decodeStream } from "@khonsu/core/values";
-import { type Data, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { Reader, Writer } from "./bytes.ts";
 
 const SHARED_BYTES_MIN = 16_384;

@@ -1,4 +1,6 @@
 /** Writes and reads changes of single rows. */
+
+import { type Field, Schema } from "@khonsu/core/apache-arrow";
 import {
   decodeCells,
   decodeChanges,
@@ -13,7 +15,6 @@ import {
 } from "@khonsu/core/internal";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
-import { type Field, Schema } from "apache-arrow";
 import { readBatch, readBatches, readColumns, writeBatch, writeBatches, writeColumns } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 

@@ -1,6 +1,7 @@
 /** The operations that a script can contain. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { RowsInput } from "@khonsu/files";
-import type { RecordBatch } from "apache-arrow";
 
 export type Expectation =
   | { readonly kind: "absent" }

@@ -6,6 +6,7 @@
 import { dirname, resolve } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { narrowed, widestSchema } from "@khonsu/core/values";
 import { FileError, type RowsInput } from "@khonsu/files";
@@ -19,7 +20,6 @@ import {
   plainNumber,
   schemaText,
 } from "@khonsu/files/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { readText } from "../../read-text.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 

@@ -1,12 +1,12 @@
 /** Runs a script as one transaction and returns its reads as text. */
 
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import { holdsText } from "@khonsu/core/internal";
 import type { RowsInput } from "@khonsu/files";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText } from "@khonsu/files/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import colors from "picocolors";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";

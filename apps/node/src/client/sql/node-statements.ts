@@ -1,8 +1,8 @@
 /** Sends the statements of `khonsu sql` to a node, which runs them where the data is. */
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { callAction } from "@khonsu/flight/internal";
-import type { RecordBatch } from "apache-arrow";
 import { CommandError } from "../../failure.ts";
 import { decodeFrame, SQL_ACTION, type SqlFrame, type SqlRequest } from "../../flight/sql-frames.ts";
 import type { Connection } from "../connection.ts";

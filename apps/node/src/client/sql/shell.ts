@@ -1,11 +1,11 @@
 /** Runs statements one after the other, keeps the transaction that BEGIN opened, and prints results. */
 
+import { type RecordBatch, type Schema, Table } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import { toRecordBatch } from "@khonsu/core/values";
 import { writeBatches } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
 import type { SqlDatabase, SqlSession, SqlTransaction } from "@khonsu/sql";
-import { type RecordBatch, type Schema, Table } from "apache-arrow";
 import type { ConnectionFlags, OutputFlags } from "../../commands/options.ts";
 import { CommandError } from "../../failure.ts";
 import type { Connection } from "../connection.ts";

@@ -1,7 +1,8 @@
 /** The output of `khonsu tables` and `khonsu describe`, as batches. No rows are fetched for it. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { describeTable, type ListOptions, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { batchOfRows, parseSchema, typeText } from "@khonsu/files/values";
-import type { RecordBatch } from "apache-arrow";
 import { type ConsistencyFlags, readingOptions } from "../../commands/flags/consistency-flags.ts";
 import { keyAbsent } from "../key-absent.ts";
 import type { StoreClient } from "../store-client.ts";

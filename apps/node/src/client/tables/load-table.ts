@@ -1,6 +1,7 @@
 /** Writes the rows of files to one key, in one transaction of any size. */
 
 import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import {
   applyTableChange,
@@ -16,7 +17,6 @@ import {
 import { type BatchesInput, batchesInput } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { checkingText } from "@khonsu/files/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import type { InputFlags } from "../../commands/options.ts";
 import type { Phase, Progress } from "../../progress.ts";

@@ -1,7 +1,7 @@
 /** Finds the columns that rows have to fit when they are written to a key. */
 import type { TransactionContext } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { transferOf } from "@khonsu/core/tables";
-import type { Schema } from "apache-arrow";
 
 /**
  * The columns of the table, if the write keeps them.

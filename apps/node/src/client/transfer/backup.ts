@@ -3,8 +3,8 @@
 import { backupFrames } from "@khonsu/cluster";
 import { restoreValues, tablesToBackUp } from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { writeFile } from "@khonsu/files";
-import type { RecordBatch } from "apache-arrow";
 import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";

@@ -3,10 +3,10 @@
  * of a part by key.
  */
 
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, gatherRows } from "@khonsu/core/values";
 import { FileError } from "@khonsu/files";
 import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 
 /** Every part has `rows` rows, except for the last one. */
 export async function* partsOf(

@@ -1,6 +1,7 @@
 /** Splits a part of an import by bytes, so that each piece fits into one transaction. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, rangesOfSize, withUsedValues } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 /** The rows that a part or a piece writes, by key. */
 export type Part = ReadonlyMap<string, RecordBatch>;

@@ -1,10 +1,10 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` created. */
 import { checkKey } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { FileError } from "@khonsu/files";
 import { type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
-import type { Schema } from "apache-arrow";
 import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
 import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";

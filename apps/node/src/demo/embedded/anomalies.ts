@@ -3,7 +3,7 @@
  * distinguish the levels. The names are those of Adya's thesis (1999) and of Berenson et al. (1995).
  */
 import { type IsolationLevel, isKhonsuError, type Khonsu, type Transaction } from "@khonsu/core";
-import { tableFromArrays } from "apache-arrow";
+import { tableFromArrays } from "@khonsu/core/apache-arrow";
 import { type Check, check } from "../check.ts";
 
 export const LEVELS: readonly IsolationLevel[] = ["read-committed", "repeatable-read", "serializable"];

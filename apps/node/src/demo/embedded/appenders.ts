@@ -6,7 +6,7 @@
 
 import { setImmediate as yieldToOthers } from "node:timers/promises";
 import type { ConflictResolution, Khonsu, Transaction } from "@khonsu/core";
-import { Field, Int32, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
+import { Field, Int32, makeData, RecordBatch, Schema, Struct } from "@khonsu/core/apache-arrow";
 import { type Check, check } from "../check.ts";
 
 const ROWS_PER_APPENDER = 10;

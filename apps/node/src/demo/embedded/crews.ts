@@ -6,7 +6,7 @@
 
 import { setImmediate as yieldToOthers } from "node:timers/promises";
 import type { IsolationLevel, Khonsu, Transaction } from "@khonsu/core";
-import { tableFromArrays } from "apache-arrow";
+import { tableFromArrays } from "@khonsu/core/apache-arrow";
 import { type Check, check } from "../check.ts";
 import { LEVELS } from "./anomalies.ts";
 

@@ -5,7 +5,7 @@
 import { mkdir } from "node:fs/promises";
 import { setImmediate as yieldToOthers } from "node:timers/promises";
 import type { IsolationLevel, Khonsu } from "@khonsu/core";
-import { tableFromArrays } from "apache-arrow";
+import { tableFromArrays } from "@khonsu/core/apache-arrow";
 import { CommandError } from "../../failure.ts";
 import { TemporaryDirectory } from "../../temporary-directory.ts";
 import type { Check } from "../check.ts";

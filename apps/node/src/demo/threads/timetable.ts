@@ -1,6 +1,6 @@
 /** All flights as one table. Rescheduling exchanges departure times, so the other columns stay shared. */
 import { type Khonsu, rowType, type Transaction } from "@khonsu/core";
-import { Int32, type RecordBatch } from "apache-arrow";
+import { Int32, type RecordBatch } from "@khonsu/core/apache-arrow";
 import { Flight, flightColumns, movesTo, SLOT_COUNT, slotOf } from "../flights.ts";
 import type { Random } from "../random.ts";
 

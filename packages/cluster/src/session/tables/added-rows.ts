@@ -1,5 +1,6 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { fieldsNotIn, MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
@@ -12,7 +13,6 @@ import {
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows, keysIn } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import {
   applyIntent,

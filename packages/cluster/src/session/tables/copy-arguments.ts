@@ -1,7 +1,8 @@
 /** Copies the arguments of a row operation, which the caller may change while the operation waits. */
+
+import { DataType, type Field } from "@khonsu/core/apache-arrow";
 import { isDate, isMap } from "@khonsu/core/internal";
 import type { SomeRowType } from "@khonsu/core/tables";
-import { DataType, type Field } from "apache-arrow";
 
 type Row = Record<string, unknown>;
 

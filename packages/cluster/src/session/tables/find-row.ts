@@ -1,9 +1,9 @@
 /** Finds one row for a transaction on a cluster, among its own writes and the committed rows. */
 import type { MaybePromise } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { andThen, type CellRow, convertRows, type PendingRow, withMissingCells } from "@khonsu/core/internal";
 import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
 import { applyIntent, isByRow, lastRowsOf, mergeOf } from "../write-intent.ts";

@@ -1,5 +1,6 @@
 /** Lists the tables of a cluster. It fetches only the rows of those that the transaction has written. */
 import type { MaybePromise } from "@khonsu/core";
+import { Schema } from "@khonsu/core/apache-arrow";
 import type { KeyRange } from "@khonsu/core/isolation";
 import {
   decodeDefinition,
@@ -10,7 +11,6 @@ import {
 } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
 import { chunksOf, decodeBatches, type StoredValue } from "@khonsu/core/values";
-import { Schema } from "apache-arrow";
 import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";

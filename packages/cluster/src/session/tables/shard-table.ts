@@ -4,6 +4,8 @@
  * If the transaction has changed at most rows by that key, the shard supplies single rows and ranges.
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
+
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { type CellRow, keyMismatch, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
   ClientRows,
@@ -23,7 +25,6 @@ import {
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 
 import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";

@@ -4,7 +4,7 @@
  * request, because the transaction has read the row before.
  */
 import type { MaybePromise } from "@khonsu/core";
-import type { Schema } from "apache-arrow";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import type { ClusterState } from "../cluster-state.ts";
 
 /** Thrown to end an attempt. It is no `Error`, since a stack trace would cost more than the attempt. */

@@ -1,6 +1,7 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
 import type { IsolationLevel, MaybePromise } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
 import { andThen, isRefusal } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -18,7 +19,6 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";

@@ -1,6 +1,7 @@
 /** Encodes rows as parts that fit into a piece of an upload or a frame of a backup. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, withUsedValues } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 export interface EncodedPart {
   readonly bytes: Uint8Array;

@@ -1,8 +1,8 @@
 /** The rows of one key, sent ahead of the transaction that commits them with `ClusterTransaction.load`. */
 import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { UPLOADS_VERSION } from "../../shard/transaction.ts";
 import { versionOfOwner } from "../feature-versions.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";

@@ -3,7 +3,7 @@
  * committed or dropped (docs/internals/spec/uploads.md). It holds only the pieces that are not acknowledged
  * yet.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { UploadReference } from "../../shard/transaction.ts";

@@ -3,8 +3,9 @@
  * `table` chunks. A key migration counts chunks, so all replicas must do that at the same commits, with the
  * same number of parts.
  */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, gatherRows, withUsedValues } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { partsBySize, type TablePart } from "../tables/table-parts.ts";
 import { WIDENING_VERSION } from "../transaction.ts";
 import type { ChunkList } from "../values/chunk-list.ts";

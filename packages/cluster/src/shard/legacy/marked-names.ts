@@ -3,8 +3,8 @@
  * the rows that it had completed, and then refused them (AV-25).
  */
 import { KhonsuError } from "@khonsu/core";
+import type { Field, Schema } from "@khonsu/core/apache-arrow";
 import { someType } from "@khonsu/core/values";
-import type { Field, Schema } from "apache-arrow";
 
 /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` */
 export function refuseMarkedNames({ fields }: Schema, key: string): void {

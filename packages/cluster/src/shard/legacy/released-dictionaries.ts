@@ -7,6 +7,8 @@
  * batch until the table was compacted, which merged all of these permanently. Reads compacted a table too, so
  * replicas could disagree. This class models a replica that serves no reads, as every replay of a log does.
  */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import {
   addSizeBounds,
   doAllValuesFit,
@@ -19,7 +21,6 @@ import {
   type StoredValue,
   sizeBoundsOf,
 } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 
 /** A table was compacted once one row in this many had changed, and at least `CHANGES_MIN` rows. */
 const ROWS_PER_CHANGE = 32;

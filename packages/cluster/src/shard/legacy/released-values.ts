@@ -3,6 +3,7 @@
  * `WIDENING_VERSION` an upsert writes all rows again, and `ReleasedDictionaries` may refuse rows (TX-43).
  */
 import { KhonsuError } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   assertSchemaFits,
   encodeBatches,
@@ -11,7 +12,6 @@ import {
   toBatch,
   xxHash32,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { wrapRowErrors } from "../row-error.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
 import { type ChangeMode, WIDENING_VERSION } from "../transaction.ts";

@@ -1,7 +1,8 @@
 /** Encodes the rows that a read has found. A batch without rows takes longer to encode than to find a row. */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 
 const encodedColumns = new WeakMap<Schema, Uint8Array>();
 

@@ -4,9 +4,9 @@
  * its own, whichever rows they replace or delete.
  */
 
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { RowList } from "@khonsu/core/tables";
 import { hasRoomFor } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { changedRows, type RowsChange } from "../rows-change.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 

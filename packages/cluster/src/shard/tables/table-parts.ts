@@ -1,6 +1,7 @@
 /** Splits the rows of a table into its `table` chunks. The parts depend only on the values of the rows. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, rangesOfSize, withUsedValues } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 export interface TablePart {
   /** A result of `encodeBatches`. */

@@ -1,11 +1,11 @@
 /** Reads the definition of a table and its index ranges, and finds the commits that affect them (TB-8). */
 
 import { isKhonsuError } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy } from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { RowError } from "../row-error.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { ShardValue } from "../values/shard-value.ts";

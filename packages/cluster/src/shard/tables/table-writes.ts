@@ -3,6 +3,8 @@
  * converted to the columns of the table here, before they become chunks, so a chunk always matches the
  * preceding value, and decoding needs no rules of its own.
  */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import {
   applyTableChange,
   changingInSteps,
@@ -30,7 +32,6 @@ import {
   withUsedValues,
   xxHash32,
 } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { append, NO_ITEMS } from "../../wire/codec.ts";
 import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";

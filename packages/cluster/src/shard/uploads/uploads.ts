@@ -3,6 +3,7 @@
  * (docs/internals/spec/uploads.md). No read sees them. Like all of the state, they follow from the log alone.
  */
 import { KhonsuError } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { finish, type Steps } from "@khonsu/core/tables";
 import {
   assertRowsFit,
@@ -14,7 +15,6 @@ import {
   hasRoomFor,
   xxHash32,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import type { Refusal } from "../refusal.ts";
 import { RowError, wrapRowErrorsInSteps } from "../row-error.ts";
 import type { ShardTransaction, UploadReference, Write } from "../transaction.ts";

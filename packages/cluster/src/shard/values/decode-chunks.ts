@@ -1,5 +1,6 @@
 /** Computes the rows of a value from its chunks, which `table-chunks.ts` describes. */
 import { isKhonsuError } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   applyTableChange,
   changeRows,
@@ -21,7 +22,6 @@ import {
   type StoredValue,
   toBatch,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { decodeRows, partsOf, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";
 

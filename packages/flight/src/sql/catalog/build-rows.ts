@@ -1,6 +1,7 @@
 /** Builds the small tables that describe a database, from plain values. */
+
+import { type Data, type DataType, Field, Schema, vectorFromArray } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { type Data, type DataType, Field, Schema, vectorFromArray } from "apache-arrow";
 import type { Rows } from "../../flight-source.ts";
 
 export function required(name: string, type: DataType): Field {

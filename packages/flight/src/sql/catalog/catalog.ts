@@ -1,6 +1,6 @@
 /** Database metadata: schemas, tables, keys and server capabilities. There are no catalogs. */
 import type { Message } from "@bufbuild/protobuf";
-import { Binary, Int32, type Schema, Uint8, Utf8 } from "apache-arrow";
+import { Binary, Int32, type Schema, Uint8, Utf8 } from "@khonsu/core/apache-arrow";
 import { schemaBytes } from "../../arrow/batch-encoder.ts";
 import { invalid } from "../../flight-error.ts";
 import type { FlightCall, Rows } from "../../flight-source.ts";

@@ -15,7 +15,7 @@ import {
   Struct,
   Uint32,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import type { Rows } from "../../flight-source.ts";
 import { SqlInfo } from "../../gen/arrow/flight/protocol/sql/flight_sql_pb.ts";
 import { dataOf, required, rowsOfColumns, schemaOf } from "./build-rows.ts";

@@ -1,5 +1,5 @@
 /** The SQL types, described as JDBC and ODBC expect. */
-import { Bool, Field, Int32, List, Utf8 } from "apache-arrow";
+import { Bool, Field, Int32, List, Utf8 } from "@khonsu/core/apache-arrow";
 import type { Rows } from "../../flight-source.ts";
 import { optional, required, rowsFrom, schemaOf } from "./build-rows.ts";
 

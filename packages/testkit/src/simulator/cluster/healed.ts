@@ -4,8 +4,8 @@
 
 import { DIRECTORY_GROUP, type ShardStateMachine, ShardValue, stateHash } from "@khonsu/cluster/internal";
 import { isKhonsuError } from "@khonsu/core";
+import { DataType } from "@khonsu/core/apache-arrow";
 import { toBatch } from "@khonsu/core/values";
-import { DataType } from "apache-arrow";
 import { describeRows } from "../../values/index.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";

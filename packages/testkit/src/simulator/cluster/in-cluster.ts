@@ -3,7 +3,7 @@
 import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { LiveKeyMap, migrationsOf, type ShardChange } from "@khonsu/cluster/internal";
 import type { ScanOptions } from "@khonsu/core";
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { type RecordBatch, tableFromArrays } from "@khonsu/core/apache-arrow";
 import { isSettled } from "./check-members.ts";
 import { TestCluster, type TestClusterOptions } from "./test-cluster.ts";
 

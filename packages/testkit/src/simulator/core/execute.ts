@@ -2,7 +2,7 @@
 // step, so that the clients interleave as planned.
 
 import { type IsolationLevel, isKhonsuError, type Khonsu, type TransactionContext } from "@khonsu/core";
-import { type RecordBatch, tableFromArrays } from "apache-arrow";
+import { type RecordBatch, tableFromArrays } from "@khonsu/core/apache-arrow";
 import type { MicroOp, Observed, OperationStatus } from "../../history/index.ts";
 import type { AbstractTransaction } from "../../workloads/index.ts";
 

@@ -2,7 +2,7 @@
 // is stored in a column. To the checkers a row is a key like any other.
 
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { Utf8 } from "apache-arrow";
+import { Utf8 } from "@khonsu/core/apache-arrow";
 import type { MicroOp, Observed } from "../../history/index.ts";
 
 const TABLE = "rows";

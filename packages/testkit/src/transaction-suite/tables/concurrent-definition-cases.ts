@@ -1,7 +1,7 @@
 /** Calls whose outcome depends on a definition that another transaction changes (RW-21, TB-2, TB-3). */
 import assert from "node:assert/strict";
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
-import { Dictionary, Int32, Utf8 } from "apache-arrow";
+import { Dictionary, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { one } from "../batches.ts";
 import { interleave } from "../interleave.ts";
 import { type Case, type Cases, run } from "../steps.ts";

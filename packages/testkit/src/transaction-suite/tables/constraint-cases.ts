@@ -1,7 +1,7 @@
 /** Primary keys and unique indexes (TB-2, TB-6, TB-7 and TB-11 in docs/internals/spec/tables.md). */
 import assert from "node:assert/strict";
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { interleave } from "../interleave.ts";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import {

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { date, decimal, list, optional, rowType, struct, vector } from "@khonsu/core";
-import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
+import { Dictionary, Int8, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { interleave } from "../interleave.ts";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";

@@ -1,6 +1,6 @@
 /** The declared table that the cases in this folder use. */
 import { optional, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "apache-arrow";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
 

@@ -1,7 +1,7 @@
 /** Ordered reads and their conflicts (TB-8 to TB-10 in docs/internals/spec/tables.md). */
 import assert from "node:assert/strict";
 import { optional, type PageOptions, rowType, type TransactionContext } from "@khonsu/core";
-import { Float64, Int32, Utf8 } from "apache-arrow";
+import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { one } from "../batches.ts";
 import { interleave } from "../interleave.ts";
 import { type Cases, run } from "../steps.ts";

@@ -1,7 +1,7 @@
 /** A table is as `defineTable` declares it, or the call fails (TB-14 in docs/internals/spec/tables.md). */
 import assert from "node:assert/strict";
 import { list, optional, rowType, struct, type TransactionContext } from "@khonsu/core";
-import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
+import { Dictionary, Int8, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { interleave } from "../interleave.ts";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";

@@ -3,8 +3,8 @@
  * rejected before it uses the memory, and before anything is committed (CL-10).
  */
 import type { HandlerContext } from "@connectrpc/connect";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { TransportError } from "../../errors.ts";
 import { messageBytesKey } from "../../server/limits.ts";
 import { type CallMemory, memoryKey } from "./call-memory.ts";

@@ -3,7 +3,7 @@
 
 import { AppError, app, type FunctionContext } from "@khonsu/app";
 import { rowType } from "@khonsu/core";
-import { Utf8 } from "apache-arrow";
+import { Utf8 } from "@khonsu/core/apache-arrow";
 import type { MicroOp } from "../../../history/index.ts";
 
 export const SHOPS = ["north", "south"] as const;

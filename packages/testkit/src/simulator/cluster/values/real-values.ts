@@ -1,6 +1,6 @@
 // Gives the numbers of a workload the form of generated rows, and checks every row that is read back.
 
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { Observed } from "../../../history/index.ts";
 import { type GeneratedRow, TableGenerator } from "../../../values/index.ts";
 import type { StepValues } from "../../core/execute.ts";
