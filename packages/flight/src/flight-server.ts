@@ -127,7 +127,10 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
     handle(request, response, shutdown) {
       const path = request.url;
       const method = methods.get(path);
-      if (method === undefined || !request.headers["content-type"]?.startsWith("application/grpc"))
+      if (
+        method === undefined ||
+        !request.headers["content-type"]?.toLowerCase().startsWith("application/grpc")
+      )
         return false;
       const account = received.open();
       const call = new GrpcCall(request, response, { shutdown, onBytes: account.add });

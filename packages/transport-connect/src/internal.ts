@@ -20,6 +20,7 @@ export {
 export type { Description } from "./clients/server/client-service.ts";
 export { IdleTimer } from "./clients/server/idle-timer.ts";
 export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
+export { socketAuthorizationOf } from "./clients/server/session-service.ts";
 export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
 export { SendQueue } from "./flow/send-queue.ts";
 export { NodeFlushScheduler } from "./grpc/flush-scheduler.ts";
@@ -58,6 +59,7 @@ export {
   connectionOf,
   type NodeRequest,
 } from "./server/connection-info.ts";
+export type { Rank } from "./server/connection-slots.ts";
 export { keepOpenWhile } from "./server/http2-sessions.ts";
 export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
 export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";

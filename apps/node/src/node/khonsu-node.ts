@@ -56,6 +56,7 @@ import { ResourceGuard, withinRoom } from "./resource-guard.ts";
 import type { RunningNode } from "./running-node.ts";
 import { HostCheck } from "./security/host-check.ts";
 import { isOpenToPeers, OPEN_TO_PEERS } from "./security/open-to-peers.ts";
+import { rankOf } from "./security/request-rank.ts";
 import { SecretReloader } from "./security/secret-reloader.ts";
 import { TlsReloader } from "./security/tls-reloader.ts";
 import { limited } from "./size-limit.ts";
@@ -523,6 +524,7 @@ export class KhonsuNode implements RunningNode {
         app?.addSocket(streams);
       },
       http,
+      rankOf: (request) => rankOf(request, access),
       screen: new HostCheck({ config: this.#config, access, log, now: systemRuntime.now }).screen,
       onFailure: (what, err) => log.warn({ what, err }, "a request could not be answered"),
     });

@@ -47,7 +47,8 @@ export class ClientStream implements PeerStream {
   #onResponse(headers: IncomingHttpHeaders & IncomingHttpStatusHeader): void {
     const { ":status": status, "content-type": type = "no type" } = headers;
     if (status !== 200) this.#over(new Error(`it answered with HTTP status ${status}`));
-    else if (!type.startsWith("application/grpc")) this.#over(new Error(`it answered with ${type}`));
+    else if (!type.toLowerCase().startsWith("application/grpc"))
+      this.#over(new Error(`it answered with ${type}`));
     else this.#onStatus(headers);
   }
 

@@ -36,7 +36,10 @@ export function servePeers(streams: StreamRoutes, options: PeerServiceOptions): 
   /** The connection over which each link arrived. */
   const connections = new WeakMap<Link, unknown>();
   streams.handle(LINK_PATH, (call) => {
-    const onLink = (link: Link) => connections.set(link, connectionOf(call));
+    const onLink = (link: Link): void => {
+      connections.set(link, connectionOf(call));
+      call.onPeer?.();
+    };
     begin(call, options, (stream) => {
       const handshake = new InboundHandshake(stream, options, onLink);
       return (message) => handshake.begin(message);
@@ -51,6 +54,7 @@ export function servePeers(streams: StreamRoutes, options: PeerServiceOptions): 
       const isStranger = link?.remote.secret !== undefined && connections.get(link) !== connectionOf(call);
       if (link === undefined || isStranger)
         throw new TransportError("KHONSU_PEER_MISMATCH", "There is no such link");
+      call.onPeer?.();
       stream.write(prefixed(new Uint8Array()));
       link.carry(stream, link.outbox.bulk);
       return undefined;

@@ -25,6 +25,7 @@ import type { TransportError } from "../errors.ts";
 import { connectionKey, connectionOf, type NodeRequest } from "./connection-info.ts";
 import { bodyUntil, timeoutOf } from "./deadline.ts";
 import { messageBytesKey } from "./limits.ts";
+import { normalizeContentType } from "./media-type.ts";
 import { StreamRoutes } from "./stream-routes.ts";
 import { type Upgrades, webSocketUpgrades } from "./web-sockets.ts";
 
@@ -40,6 +41,8 @@ export interface ConnectHandlerOptions {
   readonly messageBytesMax: number;
   /** Aborted when the server stops, together with the signals of all handlers. */
   readonly shutdownSignal: AbortSignal;
+  /** Receives each request with which a peer has authenticated itself. */
+  readonly onPeer?: (request: NodeRequest) => void;
   /** Receives requests whose response could not be written. */
   readonly onFailure: (what: string, error: unknown) => void;
 }
@@ -81,9 +84,10 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
     const path = request.url?.split("?", 1)[0] ?? "";
     const handler = handlers.get(path);
     try {
+      normalizeContentType(request);
       const refused = options.screen(request);
       if (refused !== undefined) return refuse(request, response, refused);
-      if (serveStream(streams, path, request, response, shutdownSignal)) return;
+      if (serveStream(streams, path, request, response, options)) return;
       if (handler !== undefined) call(handler, request, response, options);
       else if (!options.http(request, response)) respondWithText(response, 404, "not found");
     } catch (error) {
@@ -115,12 +119,12 @@ function serveStream(
   path: string,
   request: NodeRequest,
   response: NodeResponse,
-  signal: AbortSignal,
+  { onPeer, shutdownSignal: signal }: ConnectHandlerOptions,
 ): boolean {
   const handler = streams.get(path);
   if (handler === undefined || !(request instanceof Http2ServerRequest)) return false;
   if (!(response instanceof Http2ServerResponse) || !isGrpc(request.headers["content-type"])) return false;
-  handler({ request, response, connection: connectionOf(request), signal });
+  handler({ request, response, connection: connectionOf(request), signal, onPeer: () => onPeer?.(request) });
   return true;
 }
 

@@ -8,6 +8,8 @@ import { createServer as createTcpServer, type Socket, type Server as TcpServer 
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
 import { certifier, keepChains } from "./certificate.ts";
 import { type NodeHandler, respondWithText } from "./connect-handler.ts";
+import type { NodeRequest } from "./connection-info.ts";
+import { type ConnectionSlots, nameOf, type Rank } from "./connection-slots.ts";
 import { Http2Sessions } from "./http2-sessions.ts";
 import type { ServerLimits } from "./limits.ts";
 import { caCertificatesOf, secureContextOf, type TlsIdentity } from "./tls.ts";
@@ -16,6 +18,15 @@ import type { Upgrades } from "./web-sockets.ts";
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** The time before a silent TCP connection is probed, in milliseconds. */
 const KEEP_ALIVE_MS = 30_000;
+
+export interface ListenerOptions {
+  readonly handler: NodeHandler;
+  readonly upgrades: Upgrades;
+  readonly limits: ServerLimits;
+  readonly tls: TlsIdentity | undefined;
+  readonly slots: ConnectionSlots;
+  readonly rankOf: (request: NodeRequest) => Rank;
+}
 
 export class Listener {
   readonly server: TcpServer;
@@ -26,24 +37,24 @@ export class Listener {
   /** Undefined without TLS. */
   #tls: TlsServer | undefined;
   #certify: (socket: TLSSocket) => void = () => {};
-  readonly #sockets = new Set<Socket>();
-  /** Connections beyond the limit. They are rejected in their own protocol. */
-  readonly #excess = new Set<string>();
+  readonly #sockets = new Map<string, Socket>();
+  readonly #slots: ConnectionSlots;
+  readonly #rankOf: (request: NodeRequest) => Rank;
 
-  constructor(handler: NodeHandler, upgrades: Upgrades, limits: ServerLimits, tls: TlsIdentity | undefined) {
+  constructor({ handler, limits, rankOf, slots, tls, upgrades }: ListenerOptions) {
+    this.#slots = slots;
+    this.#rankOf = rankOf;
     this.#limits = limits;
     this.sessions = new Http2Sessions(limits);
     this.#http1 = this.#makeHttp1(handler, upgrades);
     this.#http2 = this.#makeHttp2(handler);
     this.server = tls === undefined ? this.#makeCleartext() : this.#makeTls(tls);
     this.server.on("connection", (socket: Socket) => this.#track(socket));
-    // Connections that are being rejected need room as well.
-    this.server.maxConnections = 2 * limits.connectionsMax;
   }
 
   get connections(): number {
     let open = 0;
-    for (const socket of this.#sockets) if (!socket.destroyed) open++;
+    for (const socket of this.#sockets.values()) if (!socket.destroyed) open++;
     return open;
   }
 
@@ -67,7 +78,7 @@ export class Listener {
   }
 
   destroy(): void {
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.values()) socket.destroy();
   }
 
   #makeHttp1(handler: NodeHandler, upgrades: Upgrades): Http1Server {
@@ -80,14 +91,14 @@ export class Listener {
         IncomingMessage: upgrades.IncomingMessage,
       },
       (request, response) => {
-        if (!this.#excess.has(remoteOf(request.socket))) return handler(request, response);
+        if (this.#admits(request)) return handler(request, response);
         response.setHeader("connection", "close");
         respondWithText(response, 503, "too many connections");
       },
     );
     server.on("upgrade", (request, socket, head) => {
-      if (this.#excess.has(remoteOf(request.socket))) socket.destroy();
-      else upgrades.serve(request, socket, head);
+      if (this.#admits(request)) upgrades.serve(request, socket, head);
+      else socket.destroy();
     });
     // The HTTP/1.1 server never listens itself. This event starts its timeouts for headers.
     server.emit("listening");
@@ -106,10 +117,14 @@ export class Listener {
       },
     });
     server.on("session", (session) => {
-      if (this.#excess.has(remoteOf(session.socket))) this.sessions.refuse(session);
+      if (this.#slots.isExcess(nameOf(session.socket))) this.sessions.refuse(session);
       else this.sessions.add(session);
     });
-    server.on("request", handler);
+    server.on("request", (request, response) => {
+      if (this.#admits(request)) return handler(request, response);
+      respondWithText(response, 503, "too many connections");
+      request.stream.session?.close();
+    });
     server.on("sessionError", () => {});
     return server;
   }
@@ -142,14 +157,23 @@ export class Listener {
     return server;
   }
 
+  /** A connection without a slot is rejected in its own protocol. */
+  #admits(request: NodeRequest): boolean {
+    return this.#slots.admits(nameOf(request.socket), () => this.#rankOf(request));
+  }
+
   #track(socket: Socket): void {
     // With TLS, another object represents the connection later. Both have the same address.
-    const remote = remoteOf(socket);
-    this.#sockets.add(socket);
-    if (this.#sockets.size > this.#limits.connectionsMax) this.#excess.add(remote);
+    const name = nameOf(socket);
+    // The other side has reset the earlier connection with these addresses, which may not have noticed yet.
+    this.#sockets.get(name)?.destroy();
+    this.#slots.close(name);
+    this.#sockets.set(name, socket);
+    this.#slots.open(name, () => socket.destroy());
     socket.once("close", () => {
-      this.#sockets.delete(socket);
-      this.#excess.delete(remote);
+      if (this.#sockets.get(name) !== socket) return;
+      this.#sockets.delete(name);
+      this.#slots.close(name);
     });
     socket.on("error", () => socket.destroy());
   }
@@ -177,8 +201,4 @@ export class Listener {
   #serve(socket: Socket, isHttp2: boolean): void {
     (isHttp2 ? this.#http2 : this.#http1).emit("connection", socket);
   }
-}
-
-function remoteOf({ remoteAddress, remotePort }: Pick<Socket, "remoteAddress" | "remotePort">): string {
-  return `${remoteAddress}:${remotePort}`;
 }

@@ -6,10 +6,12 @@
 
 import type { AddressInfo } from "node:net";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
+import { systemRuntime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
 import { connectHandler, type NodeResponse } from "./connect-handler.ts";
 import type { NodeRequest } from "./connection-info.ts";
+import { ConnectionSlots, nameOf, type Rank } from "./connection-slots.ts";
 import { DEFAULT_SERVER_LIMITS, resolveLimits, type ServerLimits } from "./limits.ts";
 import { Listener } from "./listener.ts";
 import type { StreamRoutes } from "./stream-routes.ts";
@@ -37,6 +39,12 @@ export interface ServerOptions {
    * is sent in the protocol of the request. Default: all requests pass.
    */
   readonly screen?: (request: NodeRequest) => TransportError | undefined;
+  /**
+   * Reserves some connections for peers and operators. Default: all connections have the same rank.
+   *
+   * @internal
+   */
+  readonly rankOf?: (request: NodeRequest) => Rank;
   readonly limits?: Partial<ServerLimits>;
   /** Receives requests that could not be answered, for logging. Default: none. */
   readonly onFailure?: (what: string, error: unknown) => void;
@@ -78,16 +86,18 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const shutdown = new AbortController();
   const { messageBytesMax } = limits;
   const shutdownSignal = shutdown.signal;
-  const { screen = () => undefined } = options;
+  const { rankOf = () => "operator", screen = () => undefined } = options;
+  const slots = new ConnectionSlots(limits, options.rankOf !== undefined, systemRuntime);
   const { handle, upgrades, paths } = connectHandler({
     routes,
     http,
     screen,
     messageBytesMax,
     shutdownSignal,
+    onPeer: ({ socket }) => slots.admits(nameOf(socket), () => "operator"),
     onFailure,
   });
-  const listener = new Listener(handle, upgrades, limits, tls);
+  const listener = new Listener({ handler: handle, upgrades, limits, tls, slots, rankOf });
   const address = await listen(listener, host, port);
 
   let stopped: Promise<void> | undefined;

@@ -16,6 +16,8 @@ export interface StreamCall {
   readonly connection: ConnectionInfo;
   /** Aborted when the server stops. The stream must end then. */
   readonly signal: AbortSignal;
+  /** Says that a peer has authenticated itself, so its connection may use a reserved slot. @internal */
+  readonly onPeer?: () => void;
 }
 
 export type StreamHandler = (call: StreamCall) => void;

@@ -255,7 +255,12 @@ export const configSchema = z
           .max(1_000_000)
           .default(1024)
           .describe("The maximum number of outstanding requests per client."),
-        connections: z.int().min(1).max(1_000_000).default(4096).describe("Connections at a time."),
+        connections: z
+          .int()
+          .min(1)
+          .max(1_000_000)
+          .default(4096)
+          .describe("Connections at a time. A quarter, up to 128, is reserved for clients and other nodes."),
         peerQueueBytes: z
           .int()
           .min(MIB)

@@ -23,12 +23,12 @@ export const PAGE_CHALLENGES = [BEARER_CHALLENGE, 'Basic realm="khonsu", charset
 export function unauthenticated(
   request: NodeRequest,
   { authenticator, needsCertificate }: HttpAccess,
-  { takesPassword = false } = {},
+  { takesPassword = false, authorization = request.headers.authorization } = {},
 ): string | undefined {
   if (needsCertificate && !connectionOf(request).isClient)
     return "There is no certificate signed by the client CA";
   if (authenticator === undefined) return undefined;
-  const token = tokenOf(request.headers.authorization, takesPassword);
+  const token = tokenOf(authorization, takesPassword);
   if (authenticator.authenticate(token) !== undefined) return undefined;
   return "There is no bearer token, or it is unknown or has expired";
 }

@@ -3,6 +3,7 @@
  * leaders of shards. A client without a valid token is rejected before its first message, and the token is
  * rechecked with every frame (CL-6). Browsers get the same stream as a WebSocket (CL-13).
  */
+import type { IncomingHttpHeaders } from "node:http";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { HybridClock } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
@@ -61,7 +62,7 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
   });
   streams.sockets.set(SOCKET_PATH, (request) => {
     checkSocketOrigin(request.headers, guard.origins);
-    const authorization = authorizationIn(request.headers["sec-websocket-protocol"]);
+    const authorization = socketAuthorizationOf(request.headers);
     const admission = admit(guard, connectionOf(request).isClient, authorization);
     const leave = guard.requests.lease();
     request.socket.once("close", leave);
@@ -69,7 +70,9 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
   });
 }
 
-function authorizationIn(protocols = ""): string | undefined {
+/** A page cannot set the headers of a WebSocket, so it sends `authorization` as a subprotocol. */
+export function socketAuthorizationOf(headers: IncomingHttpHeaders): string | undefined {
+  const protocols = headers["sec-websocket-protocol"] ?? "";
   const offered = protocols.split(",").map((protocol) => protocol.trim());
   const hex = offered.find((protocol) => protocol.startsWith(AUTHORIZATION_PROTOCOL));
   return hex && Buffer.from(hex.slice(AUTHORIZATION_PROTOCOL.length), "hex").toString();
