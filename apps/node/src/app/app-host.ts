@@ -22,6 +22,7 @@ import { appRoute } from "./app-route.ts";
 import { AppSocket, type AppSocketOptions } from "./app-socket.ts";
 import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
+import { keySourceOf } from "./key-sources.ts";
 import { loadApp } from "./load-app.ts";
 import { Users } from "./users.ts";
 
@@ -68,8 +69,11 @@ export class AppHost {
       throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
     }
     const log = new AppLog(telemetry.log);
-    const onFailure = (err: unknown) => log.warn("the keys of users.jwks could not be fetched", { err });
-    const users = config.users && (await Users.open(config.users, onFailure));
+    const unread = config.users?.jwks ? "users.jwks could not be fetched" : "users.keyFile could not be read";
+    const onFailure = (err: unknown) => log.warn(`the keys of ${unread}`, { err });
+    const platform = { runtime: systemRuntime, wallClock: Date.now, onFailure };
+    const users =
+      config.users && (await Users.open(config.users, { ...platform, source: keySourceOf(config.users) }));
     const deployments = new Deployments({
       settings,
       store,
@@ -79,7 +83,10 @@ export class AppHost {
       now: systemRuntime.now,
       print: settings.watch && options.isProcess ? (text) => process.stderr.write(text) : undefined,
     });
-    await deployments.open();
+    await deployments.open().catch((error) => {
+      users?.close();
+      throw error;
+    });
     return new AppHost(options, deployments, users);
   }
 
@@ -99,7 +106,7 @@ export class AppHost {
   }
 
   get warnings(): readonly string[] {
-    return this.failure === undefined ? this.#deployments.notes : [];
+    return [...(this.failure === undefined ? this.#deployments.notes : []), ...(this.#users?.warnings ?? [])];
   }
 
   start(): void {
@@ -156,6 +163,7 @@ export class AppHost {
 
   close(): Promise<void> {
     this.#isClosed = true;
+    this.#users?.close();
     return this.#deployments.close();
   }
 

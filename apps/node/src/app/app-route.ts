@@ -9,13 +9,12 @@ import { systemRuntime } from "@khonsu/core";
 import { connectionOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import { BEARER_CHALLENGE, bearerTokenOf } from "../node/http/http-access.ts";
-import { APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
-import type { CallerLimits } from "./caller-limits.ts";
+import { ACTING_USER_HEADER, APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
+import { actingCaller } from "./acting-user.ts";
 import { type CallerOptions, type Identity, identify, unknownToken } from "./callers.ts";
 
 export interface AppRouteOptions extends CallerOptions {
   readonly settings: AppSettings;
-  readonly limits: CallerLimits;
   readonly origins: readonly string[];
   /** Resolves with the reply. */
   readonly call: (request: CallRequest) => Promise<string>;
@@ -90,7 +89,9 @@ async function identityOf(request: NodeRequest, options: CallerOptions): Promise
   // The header has another scheme, or is malformed.
   if (identity.caller.kind === "anonymous" && request.headers.authorization !== undefined)
     throw unknownToken();
-  return identity;
+  const acting = request.headers[ACTING_USER_HEADER]?.toString();
+  if (acting === undefined) return identity;
+  return { ...identity, caller: actingCaller(identity.caller, acting, options.users?.issuer ?? "") };
 }
 
 export function argumentsTooLarge({ argumentBytes }: AppSettings): CallError {

@@ -22,7 +22,8 @@ import {
   SendQueue,
 } from "@khonsu/transport-connect/internal";
 import { type AppRouteOptions, argumentsTooLarge } from "./app-route.ts";
-import { type Identity, identify } from "./callers.ts";
+import type { Identity } from "./callers.ts";
+import { SocketLimits } from "./socket-limits.ts";
 import { SocketSubscriptions, type SubscriptionOptions } from "./socket-subscriptions.ts";
 
 export interface AppSocketOptions extends AppRouteOptions, SubscriptionOptions {
@@ -38,7 +39,8 @@ const DECODER = new TextDecoder();
 
 export class AppSocket {
   readonly #stream: MessageStream;
-  readonly #connection: ConnectionInfo;
+  readonly #limits: SocketLimits;
+  readonly #forgetWithdrawals: (() => void) | undefined;
   readonly #options: AppSocketOptions;
   readonly #unsent: SendQueue<string>;
   readonly #idleTimer: IdleTimer;
@@ -57,7 +59,7 @@ export class AppSocket {
 
   constructor(stream: MessageStream, connection: ConnectionInfo, options: AppSocketOptions) {
     this.#stream = stream;
-    this.#connection = connection;
+    this.#limits = new SocketLimits(connection, options, systemRuntime);
     this.#options = options;
     this.#unsent = new SendQueue({
       frameBytes: MESSAGE_LENGTH_MAX,
@@ -67,6 +69,7 @@ export class AppSocket {
     });
     const sink = { send: (item: string) => this.#send(item), ready: () => this.#ready() };
     this.#subscriptions = new SocketSubscriptions(options, sink);
+    this.#forgetWithdrawals = options.users?.onWithdrawal(() => this.#subscriptions.checkOwner());
     this.#idleTimer = new IdleTimer(systemRuntime, SILENCE_MS, () => this.#end());
     this.#idleTimer.begin();
     stream.handlers = {
@@ -97,10 +100,7 @@ export class AppSocket {
       while (this.#waiting.length > 0 && !this.#isEnded) {
         if (this.#waiting[0]!.startsWith("token "))
           this.#token = this.#waiting.shift()!.slice(6) || undefined;
-        this.#identity = await identify(this.#token, this.#connection, this.#options).catch((error) => {
-          if (error instanceof CallError) return error;
-          throw error;
-        });
+        this.#identity = await this.#limits.identify(this.#token);
         if (!(this.#identity instanceof CallError)) this.#subscriptions.setOwner(this.#identity);
         const next = this.#waiting.findIndex((item) => item.startsWith("token "));
         this.#handle(this.#waiting.splice(0, next < 0 ? this.#waiting.length : next));
@@ -135,7 +135,7 @@ export class AppSocket {
           else void this.#identifyFor(items.slice(i));
           return;
         case "ping":
-          this.#send("pong");
+          if (this.#limits.admitsPing()) this.#send("pong");
           break;
         default:
           this.#end();
@@ -224,6 +224,7 @@ export class AppSocket {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#idleTimer.stop();
+    this.#forgetWithdrawals?.();
     this.#subscriptions.close();
     this.#unsent.end();
     this.#stream.handlers = NO_HANDLERS;

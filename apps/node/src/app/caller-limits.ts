@@ -1,4 +1,7 @@
-/** Limits the open calls, subscriptions and rate of each user, and of each address without a token. */
+/**
+ * Limits the open calls, subscriptions and rate of each user, and of each address without a token. The
+ * refused tokens and the pings of an address have rates of their own, so they use up nobody's calls (AP-34).
+ */
 import { CallError } from "@khonsu/app";
 
 export interface CallerLimitOptions {
@@ -17,6 +20,9 @@ interface Usage {
 }
 
 const SECOND_MS = 1000;
+/** An address may send one refused token for this many calls that it may make. */
+const CALLS_PER_REFUSAL = 10;
+const REFUSALS_PER_SECOND_MIN = 10;
 
 export class CallerLimits {
   readonly #limits: CallerLimitOptions;
@@ -66,13 +72,25 @@ export class CallerLimits {
     };
   }
 
-  #spend(usage: Usage): void {
-    if (usage.allowance < 1) throw overloaded(`${this.#limits.callsPerSecond} calls per second`);
-    usage.allowance--;
+  /** @throws CallError `KHONSU_OVERLOADED` */
+  countRefusal(address: string): void {
+    const rate = Math.max(
+      REFUSALS_PER_SECOND_MIN,
+      Math.floor(this.#limits.callsPerSecond / CALLS_PER_REFUSAL),
+    );
+    if (!take(this.#usageOf(`refused ${address}`, rate)))
+      throw overloaded(`${rate} refused tokens per second`);
   }
 
-  #usageOf(caller: string): Usage {
-    const { callsPerSecond } = this.#limits;
+  admitsPing(address: string): boolean {
+    return take(this.#usageOf(`pings ${address}`));
+  }
+
+  #spend(usage: Usage): void {
+    if (!take(usage)) throw overloaded(`${this.#limits.callsPerSecond} calls per second`);
+  }
+
+  #usageOf(caller: string, callsPerSecond = this.#limits.callsPerSecond): Usage {
     const now = this.#now();
     this.#forgetIdle(now);
     const usage = this.#usages.get(caller) ?? {
@@ -97,6 +115,12 @@ export class CallerLimits {
     for (const [caller, { at, open, subscriptions }] of this.#usages)
       if (open + subscriptions === 0 && now - at >= SECOND_MS) this.#usages.delete(caller);
   }
+}
+
+function take(usage: Usage): boolean {
+  if (usage.allowance < 1) return false;
+  usage.allowance--;
+  return true;
 }
 
 function overloaded(limit: string): CallError {

@@ -2,79 +2,135 @@
  * Authenticates the users of an app by their JSON Web Tokens. This is deliberately not an `Authenticator`:
  * a caller that one of those accepts may read all data. Only the app's route has an instance (AP-12).
  */
-
-import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { CallError, type User } from "@khonsu/app";
 import { frozenUser } from "@khonsu/app/internal";
-import { messageOf } from "@khonsu/core/errors";
-import { createRemoteJWKSet, errors, type JWTVerifyGetKey, jwtVerify } from "jose";
-import { NodeError } from "../node/config/errors.ts";
-import type { NodeConfig } from "../node/config/schema.ts";
-import { readText } from "../read-text.ts";
+import { decodeProtectedHeader, errors, type JWTPayload, jwtVerify } from "jose";
+import type { UserSettings } from "../node/config/app-settings.ts";
+import type { UserKey } from "./key-sources.ts";
+import { UserKeys, type UserKeysOptions } from "./user-keys.ts";
 
-type UserSettings = NonNullable<NodeConfig["users"]>;
+export interface UsersOptions extends UserKeysOptions {
+  /** Milliseconds since 1970. */
+  readonly wallClock: () => number;
+}
 
-/** A signature costs more than a call, so a verified token is remembered for this many milliseconds. */
-const VERIFIED_MS = 60_000;
+export interface VerifiedUser {
+  readonly user: User;
+  /** False once the token has expired or its key is withdrawn. It verifies no signature. */
+  readonly isValid: () => boolean;
+}
+
+/** A signature costs more than a call, so this many verified tokens are remembered. */
 const VERIFIED_COUNT_MAX = 10_000;
 /** OpenID Connect Core 1.0, section 2. The subject is part of each stored outcome. */
-const SUBJECT_LENGTH_MAX = 255;
+export const SUBJECT_LENGTH_MAX = 255;
+/** How far the issuer's clock may be ahead when a token begins. Its end has no such leeway. */
+const LEEWAY_SECONDS = 60;
+const MALFORMED = "it is unknown, and not a JSON Web Token";
+const EXPIRED = "it has expired";
 
 export class Users {
   readonly #settings: UserSettings;
-  readonly #keyOf: JWTVerifyGetKey;
-  readonly #now: () => number;
+  readonly #options: UsersOptions;
+  readonly #keys: UserKeys;
   /** By token, oldest first. */
-  readonly #verified = new Map<string, { readonly user: User; readonly until: number }>();
+  readonly #verified = new Map<string, VerifiedUser>();
 
-  private constructor(settings: UserSettings, keyOf: JWTVerifyGetKey, now: () => number) {
+  private constructor(settings: UserSettings, options: UsersOptions) {
     this.#settings = settings;
-    this.#keyOf = keyOf;
-    this.#now = now;
+    this.#options = options;
+    this.#keys = new UserKeys(options);
   }
 
-  /**
-   * @param onFailure receives the errors of fetching the key set
-   * @param now milliseconds since 1970
-   * @throws NodeError `KHONSU_CONFIG_INVALID` if the key file cannot be used
-   */
-  static async open(
-    settings: UserSettings,
-    onFailure: (error: unknown) => void,
-    now = Date.now,
-  ): Promise<Users> {
-    if (settings.jwks !== undefined) return new Users(settings, remoteKeys(settings.jwks, onFailure), now);
-    const key = await readKey(settings);
-    return new Users(settings, () => key, now);
+  /** @throws NodeError `KHONSU_CONFIG_INVALID` if the key file cannot be used */
+  static async open(settings: UserSettings, options: UsersOptions): Promise<Users> {
+    const users = new Users(settings, options);
+    await users.#keys.open();
+    return users;
+  }
+
+  get issuer(): string {
+    return this.#settings.issuer;
+  }
+
+  get warnings(): readonly string[] {
+    const { problem } = this.#keys;
+    return problem === undefined
+      ? []
+      : [`it cannot renew the keys of ${this.#options.source.name}: ${problem}`];
   }
 
   /** @throws CallError `KHONSU_UNAUTHENTICATED`; `KHONSU_UNAVAILABLE` if the key set cannot be fetched */
-  async authenticate(token: string): Promise<User> {
+  async authenticate(token: string): Promise<VerifiedUser> {
     const known = this.#verified.get(token);
-    if (known !== undefined && this.#now() < known.until) return known.user;
+    if (known?.isValid()) return known;
     this.#verified.delete(token);
-    const user = await this.#verify(token);
+    const verified = await this.#verify(token);
     if (this.#verified.size >= VERIFIED_COUNT_MAX) this.#verified.delete(this.#verified.keys().next().value!);
-    const until = Math.min(this.#now() + VERIFIED_MS, (user.claims.exp as number) * 1000);
-    this.#verified.set(token, { user, until });
-    return user;
+    this.#verified.set(token, verified);
+    return verified;
   }
 
-  hasExpired(user: User): boolean {
-    return this.#now() >= (user.claims.exp as number) * 1000;
+  /** Calls `listener` after each withdrawal of a key, until the returned function is called. */
+  onWithdrawal(listener: () => void): () => void {
+    this.#keys.listeners.add(listener);
+    return () => this.#keys.listeners.delete(listener);
   }
 
-  async #verify(token: string): Promise<User> {
-    const { algorithms, audience, issuer } = this.#settings;
-    const currentDate = new Date(this.#now());
-    const options = { algorithms, audience, issuer, currentDate, requiredClaims: ["sub", "exp"] };
-    const { payload: claims } = await jwtVerify(token, this.#keyOf, options).catch((error) => {
-      throw error instanceof CallError ? error : unauthenticated(reasonOf(error));
+  close(): void {
+    this.#keys.close();
+  }
+
+  async #verify(token: string): Promise<VerifiedUser> {
+    const kid = this.#keyNameIn(token);
+    const found = await this.#keys.find({ kid, token }, (key) => this.#verifyWith(token, key));
+    if (found === "absent") throw unauthenticated("it is not signed with a key of the issuer");
+    if (found !== "unknown") return found;
+    // This must not look like a wrong token, or pages would sign their users out.
+    throw new CallError("KHONSU_UNAVAILABLE", "Cannot check the token: the issuer's keys are not available");
+  }
+
+  /** A token that no key could verify causes no request to the issuer. */
+  #keyNameIn(token: string): string | undefined {
+    let header: { readonly alg?: unknown; readonly kid?: unknown };
+    try {
+      header = decodeProtectedHeader(token);
+    } catch {
+      throw unauthenticated(MALFORMED);
+    }
+    if (!this.#settings.algorithms.includes(header.alg as string))
+      throw unauthenticated("it is not signed with an accepted algorithm");
+    return typeof header.kid === "string" ? header.kid : undefined;
+  }
+
+  /** Undefined if the key has not signed the token. */
+  async #verifyWith(token: string, key: UserKey): Promise<VerifiedUser | undefined> {
+    const { algorithms, issuer } = this.#settings;
+    const { wallClock } = this.#options;
+    const times = { currentDate: new Date(wallClock()), clockTolerance: LEEWAY_SECONDS };
+    const options = { algorithms, issuer, requiredClaims: ["sub", "exp"], ...times };
+    const verified = await jwtVerify(token, key.resolve, options).catch((error) => {
+      const reason = reasonOf(error);
+      if (reason !== undefined) throw unauthenticated(reason);
     });
+    if (!verified) return undefined;
+    const { payload: claims } = verified;
+    const hasExpired = () => wallClock() >= claims.exp! * 1000;
+    if (!this.#isAudience(claims)) throw unauthenticated(notAccepted("aud"));
+    if (hasExpired()) throw unauthenticated(EXPIRED);
     const { sub: id } = claims;
     if (typeof id !== "string" || id === "" || id.length > SUBJECT_LENGTH_MAX)
       throw unauthenticated(`its "sub" is not a string of 1 to ${SUBJECT_LENGTH_MAX} characters`);
-    return frozenUser({ id, issuer, claims });
+    // The key may have been withdrawn meanwhile.
+    if (!this.#keys.has(key)) return undefined;
+    return { user: frozenUser({ id, issuer, claims }), isValid: () => !hasExpired() && this.#keys.has(key) };
+  }
+
+  /** RFC 7519, section 4.1.3: a token that names only other audiences is refused with any setting. */
+  #isAudience({ aud }: JWTPayload): boolean {
+    const { allowMissingAudience, audience } = this.#settings;
+    if (aud === undefined) return allowMissingAudience === true;
+    return audience !== undefined && [aud].flat().includes(audience);
   }
 }
 
@@ -82,43 +138,13 @@ function unauthenticated(why: string): CallError {
   return new CallError("KHONSU_UNAUTHENTICATED", `Cannot accept the token: ${why}`);
 }
 
-function reasonOf(error: unknown): string {
-  if (error instanceof errors.JWTExpired) return "it has expired";
-  if (error instanceof errors.JWTClaimValidationFailed)
-    return `its "${error.claim}" is missing or not accepted`;
-  if (error instanceof errors.JOSEAlgNotAllowed) return "it is not signed with an accepted algorithm";
-  if (error instanceof errors.JWSInvalid || error instanceof errors.JWTInvalid)
-    return "it is unknown, and not a JSON Web Token";
-  return "it is not signed with a key of the issuer";
+function notAccepted(claim: string): string {
+  return `its "${claim}" is missing or not accepted`;
 }
 
-/** An issuer that is down must not look like a wrong token, or pages would sign their users out. */
-function remoteKeys(address: string, onFailure: (error: unknown) => void): JWTVerifyGetKey {
-  const keys = createRemoteJWKSet(new URL(address));
-  const ofTheToken = [errors.JWKSNoMatchingKey, errors.JWKSMultipleMatchingKeys, errors.JOSENotSupported];
-  return (header, token) =>
-    keys(header, token).catch((error) => {
-      if (ofTheToken.some((kind) => error instanceof kind)) throw error;
-      onFailure(error);
-      throw new CallError(
-        "KHONSU_UNAVAILABLE",
-        "Cannot check the token: the issuer's keys are not available",
-      );
-    });
-}
-
-async function readKey({ algorithms, keyFile }: UserSettings): Promise<KeyObject> {
-  try {
-    const text = (await readText(keyFile!)).trim();
-    if (!algorithms[0]!.startsWith("HS")) return createPublicKey(text);
-    // Anyone who knows a public key could sign tokens with its text.
-    if (text.includes("-----BEGIN")) throw new Error(`${algorithms[0]} needs a secret, not a PEM file`);
-    // RFC 7518, section 3.2: a secret is at least as long as the hash.
-    const lengthMin = Math.max(...algorithms.map((name) => Number(name.slice("HS".length)) / 8));
-    if (text.length < lengthMin) throw new Error(`a secret needs ${lengthMin} characters`);
-    return createSecretKey(text, "utf8");
-  } catch (cause) {
-    const message = `Cannot use users.keyFile ${keyFile}: ${messageOf(cause)}`;
-    throw new NodeError("KHONSU_CONFIG_INVALID", message, cause);
-  }
+/** Undefined if another key may verify the token. */
+function reasonOf(error: unknown): string | undefined {
+  if (error instanceof errors.JWTExpired) return EXPIRED;
+  if (error instanceof errors.JWTClaimValidationFailed) return notAccepted(error.claim);
+  return error instanceof errors.JWSInvalid || error instanceof errors.JWTInvalid ? MALFORMED : undefined;
 }

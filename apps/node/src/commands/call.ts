@@ -2,6 +2,11 @@
 import { Command } from "commander";
 import { type ConnectionFlags, withNodes } from "./options.ts";
 
+interface CallFlags extends ConnectionFlags {
+  readonly as?: string;
+  readonly claims?: string;
+}
+
 export function callCommand(): Command {
   const command = new Command("call")
     .description(
@@ -9,17 +14,20 @@ export function callCommand(): Command {
     )
     .argument("<name>", "name of the function")
     .argument("[arguments]", "arguments as JSON; - reads them from standard input")
+    .option("--as <user>", "call as the user with this id; needs a client's token that may write")
+    .option("--claims <json>", "further claims of that user, as a JSON object")
     .action(call);
   return withNodes(command);
 }
 
-async function call(name: string, args: string | undefined, flags: ConnectionFlags): Promise<void> {
-  const [{ callFunction }, { connectionOf }, { text }] = await Promise.all([
+async function call(name: string, args: string | undefined, flags: CallFlags): Promise<void> {
+  const [{ actingHeaders, callFunction }, { connectionOf }, { text }] = await Promise.all([
     import("../client/call-function.ts"),
     import("../client/connection.ts"),
     import("node:stream/consumers"),
   ]);
+  const headers = actingHeaders(flags.as, flags.claims);
   const json = args === "-" ? await text(process.stdin) : args;
-  const result = await callFunction(await connectionOf(flags), name, json);
+  const result = await callFunction(await connectionOf(flags), name, json, headers);
   if (result !== undefined) process.stdout.write(`${result}\n`);
 }

@@ -59,6 +59,12 @@ test("a node runs a TypeScript module, and keeps its outcomes and migrations whe
   );
   expect((await connectApp<typeof tickets>({ addresses: [address] }).allShows())?.numRows).toBe(2);
 
+  expect((await call(ADMIN, "myTickets", "--as", "ann")).stdout).toContain('"owner":"ann"');
+  expect((await call(ADMIN, "claims", "--as", "zoë", "--claims", '{"role":"é"}')).stdout).toBe(
+    `{"role":"é","iss":"${USERS.issuer}","sub":"zoë"}\n`,
+  );
+  expect((await call(ADMIN, "claims", "--claims", "{}")).stderr).toContain("--claims needs --as");
+
   const { stderr } = await call(token, "broken");
   expect(stderr).not.toContain("private");
   const id = /under (\w+)/.exec(stderr)![1];

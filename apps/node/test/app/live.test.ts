@@ -24,7 +24,9 @@ beforeAll(async () => {
   const { open } = Users;
   using _ = vi
     .spyOn(Users, "open")
-    .mockImplementation((settings, onFailure) => open(settings, onFailure, () => Date.now() + usersAheadMs));
+    .mockImplementation((settings, options) =>
+      open(settings, { ...options, wallClock: () => Date.now() + usersAheadMs }),
+    );
   cluster = await LocalCluster.open(3, {
     ...LONG_TIMEOUTS,
     ...{ tokens, pages: "clients", secret: "s".repeat(20) },

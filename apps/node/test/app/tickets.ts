@@ -39,6 +39,7 @@ export default define({
   allShows: query({ access: "public", run: ({ tx }) => tx.read("shows") }),
   echo: query({ access: "public", args: z.unknown(), run: (_, args) => args }),
   whoami: query({ access: "public", run: ({ user }) => user?.id ?? "nobody" }),
+  claims: query({ run: ({ user }) => user.claims }),
   hang: query({ access: "public", run: () => new Promise<void>(() => {}) }),
   broken: mutation({
     access: "public",

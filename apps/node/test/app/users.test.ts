@@ -8,8 +8,10 @@ import { join } from "node:path";
 import { UnsecuredJWT } from "jose";
 import { afterAll, expect, test } from "vitest";
 import { CallerLimits } from "../../src/app/caller-limits.ts";
+import { keySourceOf } from "../../src/app/key-sources.ts";
 import { Users } from "../../src/app/users.ts";
 import { type NodeConfigInput, startNode } from "../../src/index.ts";
+import type { UserSettings } from "../../src/node/config/app-settings.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { testPath } from "../run-khonsu.ts";
 import { KEYS, USERS, userToken, writeUserKey } from "./users.ts";
@@ -19,13 +21,16 @@ afterAll(() => directory[Symbol.dispose]());
 const keyFile = writeUserKey(directory.path);
 const settings = { ...USERS, algorithms: ["RS256", "ES256"], keyFile };
 const otherKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
-const ignore = () => {};
+/** No timer runs. */
+const runtime = { now: () => 0, schedule: () => () => {} };
+const openUsers = (given: UserSettings, wallClock = Date.now) =>
+  Users.open(given, { source: keySourceOf(given), runtime, wallClock, onFailure() {} });
 
 test("a valid token yields its subject and claims, until it expires", async () => {
   let now = Date.now();
-  const users = await Users.open(settings, ignore, () => now);
+  const users = await openUsers(settings, () => now);
   const token = await userToken("ann", { role: "usher", exp: Math.floor(now / 1000) + 5 });
-  expect(await users.authenticate(token)).toMatchObject({ id: "ann", claims: { role: "usher" } });
+  expect((await users.authenticate(token)).user).toMatchObject({ id: "ann", claims: { role: "usher" } });
   now += 5000;
   await expect(users.authenticate(token)).rejects.toThrow("it has expired");
 });
@@ -36,6 +41,7 @@ test.each<[string, () => string | Promise<string>]>([
   ['"nbf" is missing or not accepted', () => userToken("ann", { nbf: 2 ** 33 })],
   ['"iss" is missing or not accepted', () => userToken("ann", { iss: "https://other.example" })],
   ['"aud" is missing or not accepted', () => userToken("ann", { aud: "other" })],
+  ['"aud" is missing or not accepted', () => userToken("ann", { aud: undefined })],
   ['"sub" is missing', () => userToken("ann", { sub: undefined })],
   ['"sub" is not a string', () => userToken("")],
   ["not signed with a key of the issuer", () => userToken("ann", {}, otherKey)],
@@ -43,21 +49,42 @@ test.each<[string, () => string | Promise<string>]>([
   ["not signed with an accepted algorithm", () => userToken("ann", {}, readFileSync(keyFile))],
   ["not a JSON Web Token", () => "text"],
 ])("a token is refused: %s", async (reason, tokenOf) => {
-  const users = await Users.open(settings, ignore);
+  const users = await openUsers(settings);
   await expect(users.authenticate(await tokenOf())).rejects.toMatchObject({
     code: "KHONSU_UNAUTHENTICATED",
     message: expect.stringContaining(reason),
   });
 });
 
+test("a token may begin up to a minute ahead of the node's clock", async () => {
+  const users = await openUsers(settings, () => 1_000_000);
+  const beginningAt = async (nbf: number) => users.authenticate(await userToken("ann", { iat: nbf, nbf }));
+  expect((await beginningAt(1060)).isValid()).toBe(true);
+  await expect(beginningAt(1061)).rejects.toThrow('"nbf"');
+});
+
+test.each([
+  ["tickets", [true, true, true, false, false]],
+  [undefined, [true, false, false, false, false]],
+])(
+  "a setting admits tokens without aud, and none for another audience than %s",
+  async (audience, expected) => {
+    const users = await openUsers({ ...settings, audience, allowMissingAudience: true });
+    const isAccepted = async (aud: unknown) =>
+      users.authenticate(await userToken("ann", { aud })).then(Boolean, () => false);
+    const claims = [undefined, "tickets", ["other", "tickets"], "other", []];
+    expect(await Promise.all(claims.map(isAccepted))).toEqual(expected);
+  },
+);
+
 test("a shared secret verifies tokens, unless it is short or a public key", async () => {
   const path = join(directory.path, "secret");
-  const open = (file: string) => Users.open({ ...USERS, algorithms: ["HS256"], keyFile: file }, ignore);
+  const open = (file: string) => openUsers({ ...USERS, algorithms: ["HS256"], keyFile: file });
   writeFileSync(path, `${"s".repeat(32)}\n`);
   const token = await userToken("ann", {}, Buffer.from("s".repeat(32)));
-  expect((await (await open(path)).authenticate(token)).id).toBe("ann");
+  expect((await (await open(path)).authenticate(token)).user.id).toBe("ann");
   const longerHash = { ...USERS, algorithms: ["HS256", "HS512"], keyFile: path };
-  await expect(Users.open(longerHash, ignore)).rejects.toThrow("64 characters");
+  await expect(openUsers(longerHash)).rejects.toThrow("64 characters");
   writeFileSync(path, "short");
   await expect(open(path)).rejects.toThrow("32 characters");
   await expect(open(keyFile)).rejects.toThrow("not a PEM file");
@@ -71,11 +98,11 @@ test("keys are fetched from the issuer, whose outage is not the token's fault", 
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   const jwks = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
-  const users = await Users.open({ ...USERS, algorithms: ["ES256"], jwks }, ignore);
+  const users = await openUsers({ ...USERS, algorithms: ["ES256"], jwks });
   const [token, forged] = [await userToken("ann"), await userToken("ann", {}, otherKey)];
   await expect(users.authenticate(token)).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });
   status = 200;
-  expect((await users.authenticate(token)).id).toBe("ann");
+  expect((await users.authenticate(token)).user.id).toBe("ann");
   await expect(users.authenticate(forged)).rejects.toMatchObject({ code: "KHONSU_UNAUTHENTICATED" });
 });
 
@@ -86,6 +113,7 @@ test.each<[string, Partial<NodeConfigInput>]>([
   ["without a cluster secret", { secret: `${"s".repeat(20)},none` }],
   ["there is no app", { app: undefined }],
   ["exactly one of them", { users: USERS }],
+  ["users.audience: it is required", { users: { ...settings, audience: undefined } }],
   ["excludes public keys", { users: { ...settings, algorithms: ["HS256", "ES256"] } }],
 ])("a node with users refuses to start: %s", async (reason, changes) => {
   const config: NodeConfigInput = {

@@ -18,10 +18,11 @@ export function userToken(
   sub: string,
   claims: Readonly<Record<string, unknown>> = {},
   key: KeyObject | Uint8Array = KEYS.privateKey,
+  kid?: string,
 ): Promise<string> {
   const exp = Math.floor(Date.now() / 1000) + 3600;
   const payload: JWTPayload = { sub, iss: USERS.issuer, aud: USERS.audience, exp, ...claims };
   return new SignJWT(payload)
-    .setProtectedHeader({ alg: key instanceof Uint8Array ? "HS256" : "ES256" })
+    .setProtectedHeader({ alg: key instanceof Uint8Array ? "HS256" : "ES256", ...(kid && { kid }) })
     .sign(key);
 }

@@ -47,7 +47,8 @@ export const appSettings = z
 export const userSettings = z
   .strictObject({
     issuer: z.string().min(1).max(256).describe("The claim `iss` of the users' tokens."),
-    audience: z.string().min(1).describe("The claim `aud` of the users' tokens."),
+    audience: z.string().min(1).optional().describe("The claim `aud` of the users' tokens."),
+    allowMissingAudience: z.boolean().optional().describe("Also accepts tokens without the claim `aud`."),
     algorithms: z
       .array(z.string().regex(ALGORITHM, "expected a signature algorithm, such as RS256, ES256 or HS256"))
       .min(1)
@@ -65,15 +66,16 @@ export const userSettings = z
       .string()
       .min(1)
       .optional()
-      .describe("Instead of `jwks`: the issuer's public key (PEM), or the shared secret for HS256."),
+      .describe("Instead of `jwks`: the issuer's public keys (PEM), or the shared secret for HS256."),
   })
   .describe("Accepts JSON Web Tokens, which open the app's functions and nothing else.");
 
 export type AppSettings = z.output<typeof appSettings>;
+export type UserSettings = z.output<typeof userSettings>;
 
 interface Settings {
   readonly app?: AppSettings | undefined;
-  readonly users?: z.output<typeof userSettings> | undefined;
+  readonly users?: UserSettings | undefined;
   readonly pages: string;
   readonly tokens?: string | undefined;
   readonly tls?: { readonly clientCa?: string | undefined } | undefined;
@@ -88,6 +90,8 @@ export function problemsOfUsers({ app, pages, tls, tokens, users }: Settings): s
     problems.push("users: without tokens or tls.clientCa, anyone can read and change all data");
   if (pages === "public")
     problems.push("users: the status would be open to them; set pages to clients or nobody");
+  if (users.audience === undefined && users.allowMissingAudience !== true)
+    problems.push("users.audience: it is required; for tokens without aud, set users.allowMissingAudience");
   if ((users.jwks === undefined) === (users.keyFile === undefined))
     problems.push("users.jwks, users.keyFile: exactly one of them must be set");
   const shared = users.algorithms.filter((name) => name.startsWith("HS"));

@@ -18,6 +18,8 @@ export type HttpRoute = (path: string, request: NodeRequest, response: NodeRespo
 
 /** Followed by the name of a function. */
 export const APP_PATH = "/app/";
+/** Names the user as whom an administrator calls a function. */
+export const ACTING_USER_HEADER = "khonsu-as";
 export const REPORT_PATHS = ["/status.json", "/cluster.json", "/metrics"] as const;
 type ReportPath = (typeof REPORT_PATHS)[number];
 
