@@ -174,11 +174,12 @@ export const WALKS: Readonly<Record<string, readonly Step[]>> = {
     (t) => t.write("app.ts", blockOf("docs/functions.md", "ts")),
     start("npx khonsu start --app app.ts"),
     run("npx khonsu call shows", /^\[\{"name":"gala","left":100\}\]\n$/),
+    run(`npx khonsu call book '{"show": "gala"}' --as ann --claims '{"role": "usher"}'`, /^100\n$/),
     run("openssl rand -hex 32 > cluster.secret", /^$/),
     async (t) => {
       await t.reserve("127.0.0.1:50052");
       const key = `keyFile: ${writeUserKey(t.path("."))}`;
-      t.write("users.yaml", ONE_NODE + blockOf("docs/functions.md", "yaml").replace(/jwks: .*/, key));
+      t.write("users.yaml", ONE_NODE + blockOf("docs/users.md", "yaml").replace(/jwks: .*/, key));
       t.write("tokens.json", JSON.stringify({ tokens: [{ name: "loader", token: TOKEN }] }));
       t.env.TOKEN = await userToken("ann");
       await t.start("khonsu serve --config users.yaml");
