@@ -6,7 +6,7 @@ export type { EngineOptions } from "./engine/engine-host.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
-export type { PlannedTable } from "./query/plan.ts";
+export type { PlannedTable } from "./query/planned-table.ts";
 export {
   type ExecuteCall,
   type ExecuteResult,

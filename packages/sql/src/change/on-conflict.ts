@@ -7,7 +7,7 @@ import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
 import { type RecordBatch, Schema } from "apache-arrow";
 import { valueOfRows } from "../query/inputs.ts";
-import { type PlannedTarget, positionsOf } from "../query/plan.ts";
+import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { SqlError } from "../sql-error.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";

@@ -12,7 +12,8 @@ import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted, type Engine } from "../engine/engine.ts";
 import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
 import { fetchByKey } from "../query/key-access.ts";
-import { type Plan, type PlannedTarget, positionsOf, withAllColumns } from "../query/plan.ts";
+import { type Plan, withAllColumns } from "../query/plan.ts";
+import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { KEY_COLUMN } from "../tables/combine-keys.ts";
@@ -156,7 +157,7 @@ async function runOn(
     lease?.release();
     inputs.release();
   };
-  const { setup, fill, text } = scratchFor(target, lease);
+  const { setup, fill, text } = scratchFor(target, lease, plan.parameters.names.map(String));
   const result = await runQuery(
     engine,
     text,

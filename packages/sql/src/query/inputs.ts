@@ -9,7 +9,7 @@ import type { Lease, TableCache } from "../tables/table-cache.ts";
 import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
 import { readValue, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
-import { type PlannedTable, pathOf, schemaFor } from "./plan.ts";
+import { type PlannedTable, pathOf, schemaFor } from "./planned-table.ts";
 
 export interface Inputs {
   /** Creates the statement's tables in the engine. */

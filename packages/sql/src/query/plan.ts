@@ -3,6 +3,7 @@
  * is looked up in the store, and the engine tries again.
  */
 import { Schema } from "apache-arrow";
+import { scratchForm } from "../change/scratch-form.ts";
 import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
 import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
@@ -10,10 +11,10 @@ import type { Engine } from "../engine/engine.ts";
 import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
 import type { ParameterUse } from "../parameters.ts";
 import { SqlError } from "../sql-error.ts";
-import { type Column, definitionOf } from "../tables/columns.ts";
-import { INFORMATION, LIST, MAIN, refOf, type TableName, type TableRef } from "../tables/names.ts";
+import { definitionOf } from "../tables/columns.ts";
+import { INFORMATION, LIST, refOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
-import { constraintsOf, readShape, type TableShape } from "../tables/table-shape.ts";
+import { constraintsOf, readShape } from "../tables/table-shape.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
 import { checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
 import { type Condition, conditionsOf } from "../text/conditions.ts";
@@ -21,18 +22,17 @@ import { quotedName } from "../text/quote.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
 import { readsUnnamedColumns } from "../text/target-use.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
+import { checkedOutline } from "./check-meaning.ts";
+import {
+  isSame,
+  nameIn,
+  type PlannedTable,
+  type PlannedTarget,
+  pathOf,
+  positionsOf,
+  schemaFor,
+} from "./planned-table.ts";
 import { similarRef } from "./similar-ref.ts";
-
-/** A table as a statement names it. */
-export interface PlannedTable extends TableName, TableShape {
-  readonly ref: TableRef;
-  /** The positions of the columns to load. If the statement reads another one, it runs again with all. */
-  readonly needed: readonly number[];
-  /** Whether the statement can read rows of the table. */
-  readonly isRead: boolean;
-  /** The positions of columns that the statement gets as the engine's copy holds them. */
-  readonly raw?: readonly number[] | undefined;
-}
 
 export interface Plan extends ParameterUse {
   readonly text: string;
@@ -50,8 +50,6 @@ export interface Plan extends ParameterUse {
   /** The statement, if it creates, changes or drops a table or an index. */
   readonly definition?: Definition | undefined;
 }
-
-export type PlannedTarget = ChangeTarget & { readonly table: PlannedTable };
 
 type Found = Omit<PlannedTable, "needed" | "isRead">;
 
@@ -109,9 +107,12 @@ export async function planStatement(
       // The plan is made with null for each parameter, which removes the expressions around them.
       const isPlanComplete = target === undefined && parameters.fields.length === 0;
       const names = isPlanComplete ? [] : tokens.map((token) => token.text);
+      const isReadAgain = target !== undefined && scansAgain(target, scans ?? []);
       const tables = found.map((table) =>
         target !== undefined && isSame(table, nameIn(target.parts))
-          ? asTarget(table, target, tokens)
+          ? isReadAgain
+            ? whole(table)
+            : asTarget(table, target, tokens)
           : scans === undefined
             ? whole(table)
             : withScans(table, scans, names),
@@ -121,6 +122,9 @@ export async function planStatement(
         target?.namingQuery === undefined
           ? target?.listed
           : (await planStatement(engine, snapshot, target.namingQuery, signal)).schema.names.map(String);
+      const own = targetTable && { ...target!, listed, table: targetTable, isReadAgain };
+      const outline = await checkedOutline(engine, { text, tables, target: own }, tokens, signal);
+      const form = own && outline && (await scratchForm(engine, own, tables, outline, signal));
       return {
         text,
         kind: kind === "query" && target !== undefined ? "other" : kind,
@@ -130,9 +134,9 @@ export async function planStatement(
         untyped,
         stored: target === undefined || target.kind === "delete" ? [] : storedParameters(tokens),
         tables,
-        conditions: tables.length === 1 ? conditionsOf(text, tokens) : [],
+        conditions: tables.length === 1 && !isReadAgain ? conditionsOf(text, tokens) : [],
         direct: tables.length === 1 ? parseDirect(text, tokens, tables[0]!.columns) : undefined,
-        target: targetTable && { ...target!, listed, table: targetTable },
+        target: own && { ...own, form },
       };
     }
     const parts = missingName(tokens, response.missing) ?? target?.parts;
@@ -215,15 +219,6 @@ async function findTable(snapshot: Snapshot, parts: readonly string[]): Promise<
   return { ...nameIn(parts), ref, ...(exact ?? (await readShape(snapshot, ref))!) };
 }
 
-function nameIn(parts: readonly string[]): TableName {
-  return parts.length === 1 ? { schema: MAIN, name: parts[0]! } : { schema: parts[0]!, name: parts[1]! };
-}
-
-/** Names in SQL are case-insensitive. */
-function isSame(a: TableName, b: TableName): boolean {
-  return a.schema.toLowerCase() === b.schema.toLowerCase() && a.name.toLowerCase() === b.name.toLowerCase();
-}
-
 function emptyTables(found: readonly Found[], hasConstraints: boolean): string {
   return found
     .map((table) => {
@@ -231,14 +226,6 @@ function emptyTables(found: readonly Found[], hasConstraints: boolean): string {
       return `${schemaFor(table)}CREATE TABLE ${pathOf(table)} (${parts.join(", ")});`;
     })
     .join("\n");
-}
-
-export function schemaFor({ schema }: TableName): string {
-  return schema === MAIN ? "" : `CREATE SCHEMA IF NOT EXISTS ${quotedName(schema)};`;
-}
-
-export function pathOf({ schema, name }: TableName): string {
-  return `${quotedName(schema)}.${quotedName(name)}`;
 }
 
 function missingName(
@@ -273,10 +260,10 @@ function whole(table: Found): PlannedTable {
   return { ...table, needed: [...table.columns.keys()], isRead: true };
 }
 
-/** The positions of the columns with these names, in any case. */
-export function positionsOf(columns: readonly Column[], names: readonly string[]): readonly number[] {
-  const wanted = new Set(names.map((name) => name.toLowerCase()));
-  return columns.flatMap(({ name }, i) => (wanted.has(name.toLowerCase()) ? [i] : []));
+/** A macro or an escaped string can read the target although no token has its name. */
+function scansAgain({ kind, parts, resolves }: ChangeTarget, scans: readonly Scan[]): boolean {
+  const own = kind === "update" || kind === "delete" || resolves ? 1 : 0;
+  return scans.filter((scan) => isSame(scan, nameIn(parts))).length > own;
 }
 
 /** The target is copied before the statement runs, so a missing column could not fail on use (SQ-2). */

@@ -3,7 +3,8 @@
  * afterwards.
  */
 import { itemsOf, outermost, tableAt, withoutEnd } from "./clauses.ts";
-import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
+import { conflictIndex } from "./conflict-clause.ts";
+import { isSymbol, isWord, nameAt, type Token, tokensOf } from "./tokens.ts";
 
 export interface ChangeTarget {
   readonly kind: "insert" | "upsert" | "update" | "delete" | "truncate";
@@ -30,9 +31,13 @@ const BEFORE_NAME = ["into", "from", "table", "only"];
 /** @returns undefined if the statement is not a change */
 export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarget | undefined {
   const top = outermost(tokens);
-  const first = top.findIndex((token) => isWord(token, "insert", "update", "delete", "truncate"));
-  const isChange = first === 0 || (first > 0 && isWord(top[0], "with") && !isWord(top[first - 1], "for"));
-  if (!isChange) return undefined;
+  // A verb can also be a name, so only the first word after the WITH clause counts.
+  const first = isWord(top[0], "with")
+    ? top.findIndex(
+        (token, i) => isSymbol(top[i - 1], ")") && !isSymbol(token, ",") && !isWord(token, "as", "using"),
+      )
+    : 0;
+  if (!isWord(top[first], "insert", "update", "delete", "truncate")) return undefined;
   const kind = top[first]!.text.toLowerCase() as ChangeTarget["kind"];
   const start = tokens.indexOf(top[first]!) + 1;
   const isResolved = kind === "insert" && isWord(tokens[start], "or");
@@ -43,11 +48,12 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
   const clause = top.find((token) => isWord(token, "returning"));
   const before = clause === undefined ? own.at(-1)! : tokens[tokens.indexOf(clause) - 1]!;
   const whole = text.slice(0, before.end);
-  const conflict = top.findIndex((token, i) => isWord(token, "on") && isWord(top[i + 1], "conflict"));
-  const assigns = kind === "update" ? first : conflict;
+  const conflict = conflictIndex(top);
+  const { parts, next } = nameAt(tokens, at);
+  const assigns = kind === "update" ? top.indexOf(tokens[next - 1]!) : conflict;
   return {
     kind: isUpsert ? "upsert" : kind,
-    parts: nameAt(tokens, at).parts,
+    parts,
     nameIndex: at,
     assigned: assigns < 0 ? [] : assignedNames(tokens, afterSet(tokens, top, assigns)),
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
@@ -55,6 +61,14 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
     resolves: kind === "insert" && (conflict >= 0 || (isResolved && !isUpsert)),
     ...(isUpsert && listedColumns(text, tokens.slice(0, tokens.indexOf(before) + 1), start - 1, at)),
   };
+}
+
+/** The tokens of a target's `text`, and the index of its name among them. */
+export function engineTokens({ kind, text, nameIndex }: ChangeTarget): {
+  readonly tokens: readonly Token[];
+  readonly nameIndex: number;
+} {
+  return { tokens: tokensOf(text), nameIndex: kind === "upsert" ? nameIndex - 2 : nameIndex };
 }
 
 /**
@@ -90,7 +104,7 @@ function withNullParameters(text: string, tokens: readonly Token[]): string {
 }
 
 function afterSet(tokens: readonly Token[], top: readonly Token[], first: number): number {
-  const set = top.findIndex((token, i) => i > first && isWord(token, "set"));
+  const set = top.findIndex((token, i) => i > first && isWord(token, "set") && !isWord(top[i - 1], "as"));
   return set < 0 ? tokens.length : tokens.indexOf(top[set]!) + 1;
 }
 
@@ -121,7 +135,12 @@ function assignedNames(tokens: readonly Token[], start: number): readonly string
       isName = false;
     } else if (token.kind === "symbol" && OPENING.includes(token.text)) depth++;
     else if (token.kind === "symbol" && CLOSING.includes(token.text)) depth--;
-    else if (depth > 0) continue;
+    // After a dot, any word is a name.
+    else if (
+      depth > 0 ||
+      (isSymbol(tokens[at - 1], ".") && tokens[at - 2]?.kind !== "number" && token.kind === "word")
+    )
+      continue;
     else if (isSymbol(token, ",")) isName = true;
     else if (isWord(token, "where", "returning")) break;
     else if (isWord(token, "from") && !isWord(tokens[at - 1], "distinct")) break;

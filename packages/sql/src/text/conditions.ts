@@ -15,9 +15,10 @@ export interface Condition {
 
 const AFTER_WHERE = ["group", "order", "limit", "offset", "having", "window", "qualify", "returning"];
 /** Words that read a table again, or that depend on the rows before the condition. */
-const NOT_PLAIN = "with join union intersect except table pivot unpivot sample summarize describe show".split(
-  " ",
-);
+const NOT_PLAIN = [
+  ..."with join union intersect except table sample summarize describe show".split(" "),
+  ..."pivot pivot_wider unpivot pivot_longer".split(" "),
+];
 
 export function conditionsOf(text: string, all: readonly Token[]): readonly Condition[] {
   const tokens = withoutEnd(all);

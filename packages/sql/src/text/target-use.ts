@@ -5,8 +5,14 @@
 import { isName, tableAt } from "./clauses.ts";
 import { isSymbol, isWord, type Token } from "./tokens.ts";
 
-/** Words that select columns by pattern or by common name, or that run a statement given as a string. */
-const INDIRECT = ["columns", "natural", "query", "query_table", "json_execute_serialized_sql"];
+/** Functions that take a query or the name of a table as text. */
+export const QUERY_FUNCTIONS: readonly string[] = ["query", "query_table", "json_execute_serialized_sql"];
+
+export function hasQueryFunction(tokens: readonly Token[]): boolean {
+  return tokens.some(
+    (token, at) => isSymbol(tokens[at + 1], "(") && QUERY_FUNCTIONS.includes(token.text.toLowerCase()),
+  );
+}
 
 /**
  * @param nameIndex the index of the first token of the target's name
@@ -25,9 +31,11 @@ export function readsUnnamedColumns(
     isName(tokens[at + 2]) &&
     known.has(tokens[at + 2]!.text.toLowerCase()) &&
     !isSymbol(tokens[at + 3], "(");
+  if (hasQueryFunction(tokens)) return true;
   return tokens.some((token, at) => {
     if (at >= nameIndex && at < end) return false;
-    if (isWord(token, ...INDIRECT) || isSymbol(token, "#")) return true;
+    // These select columns by pattern, by common name and by position.
+    if (isWord(token, "columns", "natural") || isSymbol(token, "#")) return true;
     // An escaped string after FROM can spell the name in another way.
     if (token.kind === "string" && isWord(tokens[at - 1], "from", "join")) return true;
     return names.includes(token.text.toLowerCase()) && !qualifiesColumn(at);

@@ -5,10 +5,19 @@
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Field, Schema } from "apache-arrow";
 import { schemaBytes } from "../arrow-stream.ts";
-import type { Fault, MissingTable, PlanRequest, PlanResponse, StatementKind } from "../protocol.ts";
+import type {
+  Fault,
+  MissingTable,
+  Outline,
+  OutlineRequest,
+  PlanRequest,
+  PlanResponse,
+  StatementKind,
+} from "../protocol.ts";
 import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
+import { outlineOf } from "./outline.ts";
 import { readText } from "./read-text.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
@@ -53,6 +62,15 @@ export class Planner {
       const missing = missingTable(fault);
       if (missing !== undefined) return { missing };
       throw error;
+    } finally {
+      await this.#pool.release(pooled);
+    }
+  }
+
+  async outline(request: OutlineRequest): Promise<Outline | undefined> {
+    const pooled = await this.#pool.take("");
+    try {
+      return await outlineOf(pooled.connection, request);
     } finally {
       await this.#pool.release(pooled);
     }
