@@ -65,7 +65,7 @@ export class ConnectionSlots {
     for (const connections of [this.#operators, this.#visitors, this.#waiting]) connections.delete(name);
   }
 
-  /** Whether the connection is refused whoever has opened it. */
+  /** Whether the connection is refused at any rank. */
   isExcess(name: string): boolean {
     return this.#waiting.get(name)?.isExcess === true;
   }
