@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { double, omitted, optional, presentDouble, record, WireReader, WireWriter } from "./wire/index.ts";
+import { double, omitted, optional, presentDouble, record, WireReader, WireWriter } from "./wire.ts";
 
 test("a double is written unless it is 0, a present one always, and an omitted field leaves no property", () => {
   const codec = record<{ a: number; b: number; c?: number | undefined }>("Sample", {

@@ -1,5 +1,5 @@
 /** The names that releases have exported from `@khonsu/cluster`, and that new code should not use. */
-import { type Field, required } from "./wire/codec.ts";
+import { type Field, required } from "./protobuf/codec.ts";
 
 export {
   /** @deprecated Use `restore`, which groups the values itself. */

@@ -5,9 +5,9 @@ import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/ta
 import { encodeBatches } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import { type Definition, type Entry, Frame } from "../gen/backup/backup.ts";
+import { assertWellFormed, encode } from "../protobuf/fields.ts";
+import { checksumOf } from "../protobuf/frames.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
-import { assertWellFormed, encode } from "../wire/fields.ts";
-import { checksumOf } from "../wire/frames.ts";
 import { digestAfter, frameOf, preamble, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
 
 /** The progress of a backup or a restore. */

@@ -4,12 +4,12 @@
  *
  *     "KHONSUBK" | format, 4 bytes | frames
  *
- * The format is little-endian, and `wire/frames.ts` has the frames.
+ * The format is little-endian, and `protobuf/frames.ts` has the frames.
  */
 import { xxHash32 } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
-import { ByteQueue } from "../wire/byte-queue.ts";
-import { FRAME_BYTES_MAX, FrameReader, HEADER_BYTES, seal } from "../wire/frames.ts";
+import { ByteQueue } from "../protobuf/byte-queue.ts";
+import { FRAME_BYTES_MAX, FrameReader, HEADER_BYTES, seal } from "../protobuf/frames.ts";
 
 const MAGIC = new TextEncoder().encode("KHONSUBK");
 const FORMAT = 1;

@@ -4,7 +4,7 @@
  */
 import { Command, State } from "../gen/directory/directory.ts";
 import { Request, Response } from "../gen/directory/request.ts";
-import { type Codec, decodeSent, encode } from "../wire/fields.ts";
+import { type Codec, decodeSent, encode } from "../protobuf/fields.ts";
 import type { DirectoryCommand } from "./command.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import type { DirectoryState } from "./state.ts";

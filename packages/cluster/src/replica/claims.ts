@@ -12,13 +12,13 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
+import { NO_ITEMS } from "../protobuf/codec.ts";
 import { estimatedFootprint, type Footprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import { NO_ITEMS } from "../wire/codec.ts";
 
 type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 

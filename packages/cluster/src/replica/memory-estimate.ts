@@ -21,6 +21,7 @@ import {
   nullRowBytes,
   rowCount,
 } from "@khonsu/core/values";
+import { NO_ITEMS } from "../protobuf/codec.ts";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { keyOf } from "../shard/tables/table-writes.ts";
@@ -32,7 +33,6 @@ import {
 } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
-import { NO_ITEMS } from "../wire/codec.ts";
 import { keyedStepOf, lookupKeyOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 

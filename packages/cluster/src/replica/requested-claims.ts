@@ -7,12 +7,12 @@ import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../locks/claim-request.ts";
+import { NO_ITEMS } from "../protobuf/codec.ts";
 import { footprintOf } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";
 import type { ShardTransaction, Write } from "../shard/transaction.ts";
 import { within } from "../time/pause.ts";
-import { NO_ITEMS } from "../wire/codec.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 /** Each commit is compared with each claim. The oldest ones stay, so every transaction gets one in time. */

@@ -22,10 +22,10 @@ import {
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { readAt } from "../shard/read.ts";
-import { stateHash } from "../shard/state-hash.ts";
 import { summaryOf } from "../shard/tables/table-summary.ts";
 import { type KeyOperation, LATEST_VERSION, type RowsRead } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
+import { stateHash } from "../wire/state-hash.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const ROWS = 80_000;

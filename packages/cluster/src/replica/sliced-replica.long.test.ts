@@ -12,10 +12,10 @@ import { expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
 import { Random } from "../../../testkit/src/values/index.ts";
 import { merge, put, range, TableLog, writeOf } from "../../test/table-log.ts";
-import { stateHash } from "../shard/state-hash.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";
 import { type KeyOperation, LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { stateHash } from "../wire/state-hash.ts";
 import { ShardLog } from "./shard-log.ts";
 
 const SEEDS = 30;

@@ -7,6 +7,7 @@
  * the applied state.
  */
 
+export { stateHash } from "../wire/state-hash.ts";
 export type { HomeResponse } from "./blockers.ts";
 export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";
@@ -24,7 +25,6 @@ export type { Refusal } from "./refusal.ts";
 export type { AssumedOutcome } from "./rescue.ts";
 export type { DroppedRows } from "./row-conflicts.ts";
 export type { RowsChange } from "./rows-change.ts";
-export { stateHash } from "./state-hash.ts";
 export {
   type Applied,
   type CheckpointEntry,

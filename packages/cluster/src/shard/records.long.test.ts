@@ -13,9 +13,9 @@ import { change, merge, put, range, restored, TableLog } from "../../test/table-
 import { toSeen } from "../session/cluster-state.ts";
 import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
 import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
+import { stateHash } from "../wire/state-hash.ts";
 import { changesAfter } from "./changes.ts";
 import { readAt, readCellsAt } from "./read.ts";
-import { stateHash } from "./state-hash.ts";
 import { ShardStateMachine } from "./state-machine.ts";
 import {
   type KeyOperation,

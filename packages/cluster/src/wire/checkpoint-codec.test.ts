@@ -3,9 +3,9 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
-import { stateHash } from "../shard/state-hash.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "./checkpoint-codec.ts";
+import { stateHash } from "./state-hash.ts";
 
 /** A shard with versions, tombstones, appended values, outcomes of all kinds, and prepared transactions. */
 function sample(): ShardStateMachine {

@@ -8,6 +8,9 @@ import {
   type OutcomeEntry,
   type VersionEntry,
 } from "../gen/shard/checkpoint.ts";
+import { ByteQueue } from "../protobuf/byte-queue.ts";
+import { decode } from "../protobuf/fields.ts";
+import { FrameReader } from "../protobuf/frames.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
 import {
@@ -18,9 +21,6 @@ import {
 } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { ShardValue } from "../shard/values/shard-value.ts";
-import { ByteQueue } from "./byte-queue.ts";
-import { decode } from "./fields.ts";
-import { FrameReader } from "./frames.ts";
 
 export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 

@@ -2,8 +2,8 @@
 
 import { ClusterError } from "../errors.ts";
 import { Entry } from "../gen/shard/entry.ts";
+import { decode, encode } from "../protobuf/fields.ts";
 import type { Command } from "../shard/command.ts";
-import { decode, encode } from "./fields.ts";
 
 /** @throws RangeError for keys or column names that are not well-formed strings */
 export function encodeCommand(command: Command): Uint8Array {

@@ -8,7 +8,7 @@ import * as shard from "../gen/shard/request.ts";
 import type { KeyLayout } from "../ports/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { CommitResult, CoordinatorRequest } from "../ports/shard-access.ts";
-import { type Codec, decodeSent, encode, encodePooled, malformed } from "./fields.ts";
+import { type Codec, decodeSent, encode, encodePooled, malformed } from "../protobuf/fields.ts";
 
 /** A step of two-phase commit is sent as a log entry, or as an inquiry, which bypasses the log. */
 const shardRequest: Codec<ShardRequest> = {

@@ -7,7 +7,7 @@ import { formatTransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { stateHash } from "../../src/shard/state-hash.ts";
+import { stateHash } from "../../src/wire/state-hash.ts";
 import { Client, type Session } from "./client.ts";
 import { describe, type Observation, Violation } from "./observation.ts";
 import { keysOf, type Plan, randomPlan, SHARDS } from "./plan.ts";

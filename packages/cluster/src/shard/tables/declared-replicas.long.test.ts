@@ -21,7 +21,7 @@ import {
 import { expect, test } from "vitest";
 import { change, merge, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
-import { stateHash } from "../state-hash.ts";
+import { stateHash } from "../../wire/state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
 import {
   type KeyOperation,

@@ -8,8 +8,8 @@ import { Int32, type RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCheckpoint } from "../../wire/checkpoint-codec.ts";
+import { stateHash } from "../../wire/state-hash.ts";
 import type { RowsOperation } from "../row-conflicts.ts";
-import { stateHash } from "../state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
 import { type MergeStep, MIXED_ROWS_VERSION, requiredVersion } from "../transaction.ts";
 

@@ -6,7 +6,7 @@ import { inferredKey } from "../../../../core/src/row-codec/composite-key.ts";
 import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
 import { change, cities, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
-import { stateHash } from "../state-hash.ts";
+import { stateHash } from "../../wire/state-hash.ts";
 import {
   type KeyOperation,
   LATEST_VERSION,

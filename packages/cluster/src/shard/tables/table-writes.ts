@@ -32,7 +32,7 @@ import {
   withUsedValues,
   xxHash32,
 } from "@khonsu/core/values";
-import { append, NO_ITEMS } from "../../wire/codec.ts";
+import { append, NO_ITEMS } from "../../protobuf/codec.ts";
 import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";

@@ -26,7 +26,7 @@ import {
   verdictOf,
 } from "../../../test/table-log.ts";
 import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
-import { stateHash } from "../state-hash.ts";
+import { stateHash } from "../../wire/state-hash.ts";
 import { ShardStateMachine } from "../state-machine.ts";
 import { LATEST_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../transaction.ts";
 

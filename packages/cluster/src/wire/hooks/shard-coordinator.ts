@@ -1,8 +1,8 @@
 /** The checks and conversions of the messages in proto/khonsu/shard/v1/coordinator.proto. */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CoordinatorRequest } from "../../ports/shard-access.ts";
+import { malformed } from "../../protobuf/fields.ts";
 import type { ShardTransaction } from "../../shard/transaction.ts";
-import { malformed } from "../fields.ts";
 
 interface Part {
   readonly shard: number;

@@ -1,7 +1,8 @@
 /** The checks and conversions of the messages in proto/khonsu/shard/v1/entry.proto. */
+
+import { malformed, NO_ITEMS } from "../../protobuf/fields.ts";
 import type { Command } from "../../shard/command.ts";
 import { ROWS_VERSION } from "../../shard/transaction.ts";
-import { malformed, NO_ITEMS } from "../fields.ts";
 
 type Kind<K extends Command["kind"]> = Extract<Command, { kind: K }>;
 

@@ -1,10 +1,10 @@
 /** The checks and conversions of the messages in proto/khonsu/shard/v1/request.proto. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadTime, ShardRequest } from "../../ports/messages.ts";
+import { malformed, NO_ITEMS } from "../../protobuf/fields.ts";
 import type { Command } from "../../shard/command.ts";
 import type { RangeResult, ReadRequest } from "../../shard/read.ts";
 import { ShardValue } from "../../shard/values/shard-value.ts";
-import { malformed, NO_ITEMS } from "../fields.ts";
 
 type Read = Extract<ShardRequest, { kind: "read" }>;
 type Migration = Extract<ShardRequest, { kind: "migration" }>;

@@ -3,6 +3,9 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
+import { checkErrorCode, type Mutable, malformed, NO_ITEMS, writeText } from "../../protobuf/fields.ts";
+import type { WireReader } from "../../protobuf/wire-reader.ts";
+import type { WireWriter } from "../../protobuf/wire-writer.ts";
 import type { Refusal } from "../../shard/refusal.ts";
 import {
   type Baseline,
@@ -14,9 +17,6 @@ import {
   versionOf,
   type Write,
 } from "../../shard/transaction.ts";
-import { checkErrorCode, type Mutable, malformed, NO_ITEMS, writeText } from "../fields.ts";
-import type { WireReader } from "../wire-reader.ts";
-import type { WireWriter } from "../wire-writer.ts";
 
 // Each commit passes through these functions several times. They list the properties, which is faster than
 // spreading them.

@@ -6,8 +6,8 @@
  */
 
 export { varintSize, writeVarint } from "@khonsu/core/internal";
-export { double, omitted, presentDouble } from "../deprecated.ts";
-export { ByteQueue } from "./byte-queue.ts";
+export { double, omitted, presentDouble } from "./deprecated.ts";
+export { ByteQueue } from "./protobuf/byte-queue.ts";
 export {
   append,
   bool,
@@ -44,12 +44,12 @@ export {
   union,
   writeNested,
   writeWithRows,
-} from "./codec.ts";
-export { type OnMalformed, WireReader } from "./wire-reader.ts";
+} from "./protobuf/codec.ts";
+export { type OnMalformed, WireReader } from "./protobuf/wire-reader.ts";
 export {
   FIXED32,
   FIXED64,
   LENGTH_DELIMITED,
   VARINT,
   WireWriter,
-} from "./wire-writer.ts";
+} from "./protobuf/wire-writer.ts";
