@@ -396,6 +396,12 @@ export type {
   /** @deprecated Use `PlannedAction`. */
   PlannedAction as Outlook,
 } from "./migration/growth/index.ts";
+export type {
+  Shift,
+  /** @deprecated Use `KeyMove`. */
+  Shift as KeyMigration,
+  ShiftRecord,
+} from "./placement/key-layout.ts";
 export {
   /** @deprecated Use `ServedResponse`. */
   type ServedResponse as Answer,
@@ -406,12 +412,6 @@ export {
   /** @deprecated Use `WATCH_TIMEOUT_MS`. */
   WATCH_TIMEOUT_MS as WATCH_PATIENCE_MS,
 } from "./ports/index.ts";
-export type {
-  Shift,
-  /** @deprecated Use `KeyMove`. */
-  Shift as KeyMigration,
-  ShiftRecord,
-} from "./ports/key-layout.ts";
 export {
   /** @deprecated Use `DEFAULT_TIMEOUTS`. */
   DEFAULT_TIMEOUTS as DEFAULT_PATIENCE,

@@ -246,6 +246,8 @@ export type { ClaimRequest } from "./locks/index.ts";
 export type { PlannedAction } from "./migration/growth/index.ts";
 export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
+// In this entry point, `KeyMigration` has the released names of fields.
+export type { KeyMigration as KeyMove } from "./placement/key-layout.ts";
 export type {
   CommitCoordinator,
   CommitResult,
@@ -270,8 +272,6 @@ export type {
   StartMode,
   Transport,
 } from "./ports/index.ts";
-// In this entry point, `KeyMigration` has the released names of fields.
-export type { KeyMigration as KeyMove } from "./ports/key-layout.ts";
 export {
   DEFAULT_RETENTION,
   DEFAULT_TIMEOUTS,

@@ -80,6 +80,7 @@ export {
   WATCH_TIMEOUT_MS,
 } from "./ports/index.ts";
 export type { CoordinatorRequest } from "./ports/shard-access.ts";
+export { SLOW_BYTES_PER_MS } from "./ports/transfer-time.ts";
 export type { Certification } from "./replica/certifications.ts";
 export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
@@ -161,7 +162,6 @@ export {
   pause,
   untilBeat,
 } from "./time/index.ts";
-export { SLOW_BYTES_PER_MS } from "./time/transfer-time.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { assertAddressed, decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {

@@ -3,7 +3,7 @@ import type { AbortReason, Outcome, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import type { Command, Commitment, Refusal, ShardTransaction, Write } from "../src/internal.ts";
-import type { KeyLayout } from "../src/ports/key-layout.ts";
+import type { KeyLayout } from "../src/placement/key-layout.ts";
 import type { MigrationCommand, ReceivedVersion } from "../src/shard/command.ts";
 import type { ShardMigrationState } from "../src/shard/shard-migration.ts";
 import { byCodeUnits, type RowsRead, type RowsStep } from "../src/shard/transaction.ts";

@@ -3,10 +3,10 @@ import type { Runtime } from "@khonsu/core";
 import { copyKeys } from "../src/migration/copy-keys.ts";
 import type { MigrationProgress } from "../src/migration/migration-progress.ts";
 import { ClusterNode } from "../src/node/cluster-node.ts";
+import type { KeyLayout, KeyMigration, Span } from "../src/placement/key-layout.ts";
 import { LiveKeyMap } from "../src/placement/live-key-map.ts";
+import type { Placement } from "../src/placement/placement.ts";
 import type { Consensus, LogApplication } from "../src/ports/consensus.ts";
-import type { KeyLayout, KeyMigration, Span } from "../src/ports/key-layout.ts";
-import type { Placement } from "../src/ports/placement.ts";
 import { ManualRuntime } from "./manual-runtime.ts";
 
 export const SHARDS = 3;

@@ -10,11 +10,11 @@ import { keysOf } from "../directory/migration-changes.ts";
 import { DIRECTORY_GROUP } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
 import { ClusterNode } from "../node/cluster-node.ts";
+import type { KeyLayout } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isNewer, shardsEver } from "../placement/live-key-map.ts";
+import type { Placement } from "../placement/placement.ts";
 import type { Consensus, LogApplication, ReplicaStart } from "../ports/consensus.ts";
-import type { KeyLayout } from "../ports/key-layout.ts";
-import type { Placement } from "../ports/placement.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { isReadIn, type Reached, rescueParts } from "../session/snapshots/rescue-parts.ts";
 

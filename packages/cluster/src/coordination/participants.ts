@@ -12,11 +12,11 @@ import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
 import type { Router } from "../node/router.ts";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
+import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
-import { transferMs } from "../time/transfer-time.ts";
 
 export interface ParticipantsOptions {
   readonly router: Pick<Router, "callParticipant">;

@@ -1,5 +1,5 @@
 /** The commands in the directory's log, and their outcomes. Each may be proposed again. */
-import type { Span } from "../ports/key-layout.ts";
+import type { Span } from "../placement/key-layout.ts";
 import type { DirectoryState, GroupMove, GrowthPolicy, ReplicaIdentity } from "./state.ts";
 
 /** A node that requests membership, or reports its current address. @internal */

@@ -5,10 +5,10 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../errors.ts";
+import type { KeyLayout, RemovedShard } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isNewer } from "../placement/live-key-map.ts";
-import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
-import type { Placement } from "../ports/placement.ts";
+import type { Placement } from "../placement/placement.ts";
 import type { Directory } from "./directory.ts";
 import { keysOf, migrationsOf, shardsEverIn } from "./migration-changes.ts";
 import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";

@@ -7,12 +7,9 @@
  * removes shards, and `cluster-member.ts` combines the parts.
  */
 
+export { ClusterMember } from "../member/cluster-member.ts";
+export type { ClusterMemberOptions } from "../member/cluster-member-options.ts";
 export type { ShardChange } from "../migration/plan-migration.ts";
-export { ClusterMember } from "./cluster-member.ts";
-export type { ClusterMemberOptions } from "./cluster-member-options.ts";
-export type { Admission, DirectoryCommand, DirectoryRefusalCode } from "./command.ts";
-export { Directory } from "./directory.ts";
-export { DirectoryPlacement } from "./directory-placement.ts";
 export {
   type ClusterLayout,
   COOLDOWN_MS_DEFAULT,
@@ -21,7 +18,10 @@ export {
   SHARD_BYTES_DEFAULT,
   SHARDS_DEFAULT,
   SHARDS_MAX,
-} from "./layout.ts";
+} from "../placement/cluster-layout.ts";
+export type { Admission, DirectoryCommand, DirectoryRefusalCode } from "./command.ts";
+export { Directory } from "./directory.ts";
+export { DirectoryPlacement } from "./directory-placement.ts";
 export type { RecordStore } from "./membership/node-record.ts";
 export { relationOf, type SeenStart, type Starts } from "./membership/starts.ts";
 export { migrationsOf, shardsOf, spareShards } from "./migration-changes.ts";

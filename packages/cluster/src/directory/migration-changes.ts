@@ -5,10 +5,10 @@
  */
 
 import { LOCK_SHARD } from "../locks/advisory-locks.ts";
+import { SHARDS_MAX } from "../placement/cluster-layout.ts";
+import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
-import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../ports/key-layout.ts";
 import { type Change, Refused } from "./change.ts";
-import { SHARDS_MAX } from "./layout.ts";
 import {
   DIRECTORY_GROUP,
   type DirectoryState,

@@ -8,11 +8,11 @@
  * longer lists it. Its group has removed it by then, or has been dissolved.
  */
 
+import type { ClusterMemberOptions } from "../member/cluster-member-options.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import type { Consensus, OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
-import type { ClusterMemberOptions } from "./cluster-member-options.ts";
 import type { MemberContext } from "./directory.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { FIRST_INCARNATION } from "./membership/bootstrap.ts";

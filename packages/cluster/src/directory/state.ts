@@ -6,7 +6,7 @@
  * A single counter assigns the incarnations of members and replicas. A replica with a lower incarnation than
  * its member was on a disk that has since been wiped. It is lost and does not count.
  */
-import type { KeyMigration, RemovedShard, ShiftRecord } from "../ports/key-layout.ts";
+import type { KeyMigration, RemovedShard, ShiftRecord } from "../placement/key-layout.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. @internal */
 export const DIRECTORY_GROUP = 2 ** 20;

@@ -4,9 +4,9 @@ import { TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { World } from "../../test/migration-world.ts";
+import { digestOf } from "../replica/migration-digest.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { estimateCopy } from "./copy-estimate.ts";
-import { digestOf } from "./digest.ts";
 import { PIECE_BYTES, toPieces } from "./pieces.ts";
 
 const Note = rowType({ id: new Int32(), text: new Utf8() }, { key: "id" });

@@ -2,7 +2,7 @@
 
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import type { KeyMigration } from "../ports/key-layout.ts";
+import type { KeyMigration } from "../placement/key-layout.ts";
 
 type MigrationStage = "first pass" | "later pass" | "last pass" | "taken";
 

@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import type { Directory } from "../directory/directory.ts";
 import { migrationsOf } from "../directory/migration-changes.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import type { KeyLayout, KeyMigration } from "../ports/key-layout.ts";
+import type { KeyLayout, KeyMigration } from "../placement/key-layout.ts";
 import { LAST_ROUND } from "../shard/shard-migration.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered } from "../time/pause.ts";

@@ -5,7 +5,7 @@ import { keysOf, migrationsOf, shardsOf } from "../directory/migration-changes.t
 import { assignShards } from "../directory/rebalance/target.ts";
 import { activeMembers, afterMove, type DirectoryState, type GrowthPolicy } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
-import type { Span } from "../ports/key-layout.ts";
+import type { Span } from "../placement/key-layout.ts";
 
 export type ShardChange =
   /** Moves keys of a shard to a shard without keys, or to a new one. */

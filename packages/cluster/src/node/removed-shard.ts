@@ -1,7 +1,7 @@
 /** SH-16: the responses that any node gives on behalf of a removed shard. */
 import type { TransactionId } from "@khonsu/2pc";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import type { KeyLayout, RemovedShard } from "../ports/key-layout.ts";
+import type { KeyLayout, RemovedShard } from "../placement/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 

@@ -8,6 +8,7 @@ import type { CommitTimestamp, Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
 import { releaseOf } from "../locks/claim-request.ts";
+import type { Placement } from "../placement/placement.ts";
 import {
   type CommitRequest,
   isSentOnce,
@@ -15,13 +16,12 @@ import {
   type ShardRequest,
   type ShardResponse,
 } from "../ports/messages.ts";
-import type { Placement } from "../ports/placement.ts";
 import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
+import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
 import { backoff, pause } from "../time/pause.ts";
-import { transferMs } from "../time/transfer-time.ts";
 
 export interface RouterOptions {
   readonly placement: Placement;

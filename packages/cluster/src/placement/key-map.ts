@@ -6,15 +6,8 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
-import {
-  epochIn,
-  fromShift,
-  type KeyMigration,
-  type Shift,
-  type Span,
-  toShift,
-} from "../ports/key-layout.ts";
-import type { KeyPlacement } from "../ports/placement.ts";
+import { epochIn, fromShift, type KeyMigration, type Shift, type Span, toShift } from "./key-layout.ts";
+import type { KeyPlacement } from "./placement.ts";
 import { SpanTable } from "./span-table.ts";
 
 export interface KeyMapOptions {

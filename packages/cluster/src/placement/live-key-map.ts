@@ -1,8 +1,8 @@
 /** The key map as a client knows it. Shards report newer layouts. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { KeyLayout } from "../ports/key-layout.ts";
-import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
+import type { KeyLayout } from "./key-layout.ts";
 import { KeyMap, type KeyMapOptions } from "./key-map.ts";
+import type { KeyPlacement, KeyTable } from "./placement.ts";
 
 /** @internal */
 export class LiveKeyMap implements KeyPlacement {

@@ -3,9 +3,9 @@
  * computes the same placement from the same options.
  */
 import { HashRing, placeShards, type RingNode } from "@khonsu/hash-ring";
-import { REPLICAS_DEFAULT } from "../directory/layout.ts";
-import type { Placement } from "../ports/placement.ts";
+import { REPLICAS_DEFAULT } from "./cluster-layout.ts";
 import { KeyMap, type KeyMapOptions } from "./key-map.ts";
+import type { Placement } from "./placement.ts";
 
 export interface ShardMapPlacementOptions extends KeyMapOptions {
   /** At least one; ids are positive integers. */

@@ -1,7 +1,7 @@
 /** Tests which shard owns a key after key migrations, against a list of every boundary. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { KeyMigration, Span } from "../ports/key-layout.ts";
+import type { KeyMigration, Span } from "./key-layout.ts";
 import { KeyMap } from "./key-map.ts";
 import { isWithin, SpanTable } from "./span-table.ts";
 

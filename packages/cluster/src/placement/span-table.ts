@@ -1,6 +1,6 @@
-/** Finds the owner of a hash after key migrations (`ports/key-layout.ts`). */
+/** Finds the owner of a hash after key migrations (`placement/key-layout.ts`). */
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
-import type { KeyLayout, KeyMigration, Span } from "../ports/key-layout.ts";
+import type { KeyLayout, KeyMigration, Span } from "./key-layout.ts";
 
 export class SpanTable {
   /**

@@ -7,6 +7,9 @@
  * - `shard-access.ts`: the operations that a session needs from the cluster, on a node or at a remote client.
  * - `messages.ts`: the requests to a shard and its responses.
  */
+
+export type { KeyLayout, KeyMigration, RemovedShard, Span } from "../placement/key-layout.ts";
+export type { KeyPlacement, KeyTable, Placement } from "../placement/placement.ts";
 export type {
   Consensus,
   ConsensusStatus,
@@ -17,7 +20,6 @@ export type {
   ReplicaStart,
   StartMode,
 } from "./consensus.ts";
-export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
 export {
   type CommitRequest,
   type DigestRequest,
@@ -34,6 +36,5 @@ export {
   type SharedWith,
   WATCH_TIMEOUT_MS,
 } from "./messages.ts";
-export type { KeyPlacement, KeyTable, Placement } from "./placement.ts";
 export type { CommitCoordinator, CommitResult, ShardAccess } from "./shard-access.ts";
 export type { Serve, Transport } from "./transport.ts";

@@ -5,11 +5,11 @@
  */
 import type { Result, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { KeyPlacement } from "../placement/placement.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { FoundCells } from "../shard/tables/table-queries.ts";
 import type { Commitment, RowsRead, ShardTransaction } from "../shard/transaction.ts";
 import type { ServedResponse, ShardRequest } from "./messages.ts";
-import type { KeyPlacement } from "./placement.ts";
 
 export interface ShardAccess {
   readonly placement: KeyPlacement;

@@ -4,9 +4,9 @@
  * the same keys.
  */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import type { Span } from "../placement/key-layout.ts";
+import type { KeyPlacement, KeyTable } from "../placement/placement.ts";
 import { isWithin } from "../placement/span-table.ts";
-import type { Span } from "../ports/key-layout.ts";
-import type { KeyPlacement, KeyTable } from "../ports/placement.ts";
 
 export interface Part {
   readonly shard: number;

@@ -4,7 +4,7 @@
  */
 import type { LogRecord, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { KeyLayout } from "../ports/key-layout.ts";
+import type { KeyLayout } from "../placement/key-layout.ts";
 import type { Refusal } from "./refusal.ts";
 import type { Commitment, ShardTransaction, Write } from "./transaction.ts";
 import type { UploadPiece } from "./uploads/uploads.ts";

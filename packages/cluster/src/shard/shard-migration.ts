@@ -3,9 +3,9 @@
  * (docs/internals/spec/key-migration.md). Like all of the state, it follows from the log alone.
  */
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
+import { epochIn, type KeyLayout, type KeyMigration, type Span } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
-import { epochIn, type KeyLayout, type KeyMigration, type Span } from "../ports/key-layout.ts";
 import type { MigrationCommand } from "./command.ts";
 import type { ShardTransaction } from "./transaction.ts";
 

@@ -5,7 +5,7 @@
 import * as coordinator from "../gen/shard/coordinator.ts";
 import * as migration from "../gen/shard/migration.ts";
 import * as shard from "../gen/shard/request.ts";
-import type { KeyLayout } from "../ports/key-layout.ts";
+import type { KeyLayout } from "../placement/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { CommitResult, CoordinatorRequest } from "../ports/shard-access.ts";
 import { type Codec, decodeSent, encode, encodePooled, malformed } from "../protobuf/fields.ts";

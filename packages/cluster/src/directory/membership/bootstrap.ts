@@ -4,9 +4,9 @@
  */
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../../errors.ts";
+import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../../placement/cluster-layout.ts";
 import { KeyMap } from "../../placement/key-map.ts";
 import type { Admission } from "../command.ts";
-import { type ClusterLayout, REPLICAS_DEFAULT, SHARDS_DEFAULT } from "../layout.ts";
 import { assignShards, directoryNodes } from "../rebalance/target.ts";
 import { byNumber, DIRECTORY_GROUP, type DirectoryState, type GroupRecord, type Member } from "../state.ts";
 

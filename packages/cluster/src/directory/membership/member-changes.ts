@@ -1,7 +1,8 @@
 /** Changes the directory when nodes are admitted, updated, removed or retired. */
+
+import { REPLICAS_MAX } from "../../placement/cluster-layout.ts";
 import { type Change, Refused } from "../change.ts";
 import type { Admission, DirectoryCommand } from "../command.ts";
-import { REPLICAS_MAX } from "../layout.ts";
 import {
   activeMembers,
   afterMove,

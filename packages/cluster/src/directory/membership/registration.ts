@@ -1,9 +1,9 @@
 import { ClusterError } from "../../errors.ts";
+import type { ClusterLayout } from "../../placement/cluster-layout.ts";
 import { jittered, pause } from "../../time/pause.ts";
 import type { Admission } from "../command.ts";
 import type { MemberContext } from "../directory.ts";
 import { toError } from "../directory.ts";
-import type { ClusterLayout } from "../layout.ts";
 import type { DirectoryResponse } from "../request.ts";
 import type { DirectoryState } from "../state.ts";
 import { bootstrapState, FIRST_INCARNATION } from "./bootstrap.ts";

@@ -5,11 +5,11 @@
 
 import type { Runtime } from "@khonsu/core";
 import type { CallNode, Directory } from "../../directory/directory.ts";
-import { COOLDOWN_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../../directory/layout.ts";
 import { keysOf, migrationsOf } from "../../directory/migration-changes.ts";
 import { activeMembers, type DirectoryState } from "../../directory/state.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
-import type { Span } from "../../ports/key-layout.ts";
+import { COOLDOWN_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../../placement/cluster-layout.ts";
+import type { Span } from "../../placement/key-layout.ts";
 import { BackgroundTimer } from "../../time/background-timer.ts";
 import { ConditionTimer } from "../../time/lasting.ts";
 import { inSlices } from "../../time/slices.ts";

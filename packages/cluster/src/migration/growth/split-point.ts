@@ -2,9 +2,9 @@
 
 import type { Steps } from "@khonsu/core/tables";
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import type { Span } from "../../placement/key-layout.ts";
 import type { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";
-import type { Span } from "../../ports/key-layout.ts";
 import type { SampledRequest } from "../../replica/load-sampler.ts";
 import type { Versions } from "../../shard/versions.ts";
 

@@ -4,10 +4,10 @@
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import type { KeyMigration, Span } from "../../placement/key-layout.ts";
+import type { KeyTable } from "../../placement/placement.ts";
 import { isWithin } from "../../placement/span-table.ts";
-import type { KeyMigration, Span } from "../../ports/key-layout.ts";
 import type { HeldKeys, RescueFacts } from "../../ports/messages.ts";
-import type { KeyTable } from "../../ports/placement.ts";
 import type { Origin, Part } from "../parts.ts";
 
 /** Keys of `owner` that its replica has not taken over. Their later commits are missing. */

@@ -5,8 +5,8 @@
 
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
+import type { KeyTable } from "../../placement/placement.ts";
 import { REPLAYING, type ServedResponse, type ShardRequest } from "../../ports/messages.ts";
-import type { KeyTable } from "../../ports/placement.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import { UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "../../time/time-format.ts";
 import { type Part, shardsWithKeys } from "../parts.ts";

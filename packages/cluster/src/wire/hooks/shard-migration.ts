@@ -1,5 +1,5 @@
 /** The checks and conversions of the messages in proto/khonsu/shard/v1/migration.proto. */
-import type { KeyLayout, Span } from "../../ports/key-layout.ts";
+import type { KeyLayout, Span } from "../../placement/key-layout.ts";
 import { malformed } from "../../protobuf/fields.ts";
 import type { MigrationCommand, ReceivedVersion } from "../../shard/command.ts";
 import type { Closing, IncomingMigration } from "../../shard/shard-migration.ts";

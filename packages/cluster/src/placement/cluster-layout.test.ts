@@ -1,11 +1,11 @@
 /** Tests the default layout of a cluster, and that the directory and the key map have the same limits. */
 import { expect, test } from "vitest";
 import { admissionOf } from "../../test/directory-arbitraries.ts";
-import { KeyMap } from "../placement/key-map.ts";
-import { ShardMapPlacement } from "../placement/shard-map-placement.ts";
-import { applyCommand } from "./apply.ts";
-import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "./layout.ts";
-import { bootstrapState } from "./membership/bootstrap.ts";
+import { applyCommand } from "../directory/apply.ts";
+import { bootstrapState } from "../directory/membership/bootstrap.ts";
+import { REPLICAS_DEFAULT, REPLICAS_MAX, SHARDS_DEFAULT, SHARDS_MAX } from "./cluster-layout.ts";
+import { KeyMap } from "./key-map.ts";
+import { ShardMapPlacement } from "./shard-map-placement.ts";
 
 const nodes = [1, 2, 3, 4, 5];
 const state = bootstrapState(

@@ -3,10 +3,10 @@
  * outside world.
  */
 
+import type { RecordStore } from "../directory/membership/node-record.ts";
 import type { StalledMigration } from "../migration/migration-progress.ts";
 import type { ClusterNodeOptions } from "../node/cluster-node.ts";
-import type { ClusterLayout } from "./layout.ts";
-import type { RecordStore } from "./membership/node-record.ts";
+import type { ClusterLayout } from "../placement/cluster-layout.ts";
 
 export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | "placement"> {
   /** The identity of this node. Its number is from 1 to 2^21 - 1 and unique in the cluster. */

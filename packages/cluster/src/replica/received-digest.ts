@@ -7,7 +7,7 @@ import type { Runtime } from "@khonsu/core";
 import { KeyMap } from "../placement/key-map.ts";
 import { isWithin } from "../placement/span-table.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import { digestOf } from "./digest.ts";
+import { digestOf } from "./migration-digest.ts";
 
 export class TakenDigest {
   readonly #runtime: Runtime;

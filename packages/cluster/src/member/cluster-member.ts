@@ -4,6 +4,21 @@
  * interfaces, so that a test can control them.
  */
 
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "../directory/codec.ts";
+import type { Admission, DirectoryCommand } from "../directory/command.ts";
+import { type CallNode, Directory, type MemberContext } from "../directory/directory.ts";
+import { DirectoryPlacement } from "../directory/directory-placement.ts";
+import { ensureKnown } from "../directory/known-commands.ts";
+import { handOver } from "../directory/membership/hand-over.ts";
+import { fetchInitialState } from "../directory/membership/initial-state.ts";
+import { LeaderSurvey } from "../directory/membership/leader-survey.ts";
+import { NodeRecordKeeper } from "../directory/membership/node-record.ts";
+import { registerNode } from "../directory/membership/registration.ts";
+import { Mover } from "../directory/rebalance/mover.ts";
+import { ReplicaKeeper } from "../directory/replica-keeper.ts";
+import type { DirectoryRequest, DirectoryResponse } from "../directory/request.ts";
+import { type ServeContext, serveRequest } from "../directory/serve.ts";
+import { DIRECTORY_GROUP, type DirectoryState } from "../directory/state.ts";
 import { ClusterError } from "../errors.ts";
 import { Growth, type GrowthReport } from "../migration/growth/growth.ts";
 import { ShardRemoval } from "../migration/growth/shard-removal.ts";
@@ -15,21 +30,6 @@ import type { Consensus } from "../ports/consensus.ts";
 import { DEFAULT_RETENTION } from "../replica/threshold-keeper.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
-import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./codec.ts";
-import type { Admission, DirectoryCommand } from "./command.ts";
-import { type CallNode, Directory, type MemberContext } from "./directory.ts";
-import { DirectoryPlacement } from "./directory-placement.ts";
-import { ensureKnown } from "./known-commands.ts";
-import { handOver } from "./membership/hand-over.ts";
-import { fetchInitialState } from "./membership/initial-state.ts";
-import { LeaderSurvey } from "./membership/leader-survey.ts";
-import { NodeRecordKeeper } from "./membership/node-record.ts";
-import { registerNode } from "./membership/registration.ts";
-import { Mover } from "./rebalance/mover.ts";
-import { ReplicaKeeper } from "./replica-keeper.ts";
-import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
-import { type ServeContext, serveRequest } from "./serve.ts";
-import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
 export class ClusterMember {
   readonly node: ClusterNode;
