@@ -377,22 +377,6 @@ export {
   type WriteThrottle,
 } from "./internal.ts";
 export type {
-  /** @deprecated Use `AdvisoryLockLimits`. */
-  AdvisoryLockLimits as TurnLimits,
-} from "./locks/advisory-locks.ts";
-export {
-  /** @deprecated Use `ADVISORY_LOCK_KEYS_MAX`. */
-  ADVISORY_LOCK_KEYS_MAX as TURN_KEYS_MAX,
-  /** @deprecated Use `AdvisoryLockCounters`. */
-  type AdvisoryLockCounters as TurnCounters,
-  /** @deprecated Use `AdvisoryLockRequest`. */
-  type AdvisoryLockRequest as TurnRequest,
-  /** @deprecated Use `AdvisoryLocks`. */
-  AdvisoryLocks as Turns,
-  /** @deprecated Use `AdvisoryLockTable`. */
-  AdvisoryLockTable as TurnBoard,
-} from "./locks/index.ts";
-export type {
   /** @deprecated Use `PlannedAction`. */
   PlannedAction as Outlook,
 } from "./migration/growth/index.ts";
@@ -424,6 +408,22 @@ export type {
   /** @deprecated Use `SampledRequest`. */
   SampledRequest as Asked,
 } from "./replica/load-sampler.ts";
+export type {
+  /** @deprecated Use `AdvisoryLockLimits`. */
+  AdvisoryLockLimits as TurnLimits,
+} from "./replica/locks/advisory-locks.ts";
+export {
+  /** @deprecated Use `ADVISORY_LOCK_KEYS_MAX`. */
+  ADVISORY_LOCK_KEYS_MAX as TURN_KEYS_MAX,
+  /** @deprecated Use `AdvisoryLockCounters`. */
+  type AdvisoryLockCounters as TurnCounters,
+  /** @deprecated Use `AdvisoryLockRequest`. */
+  type AdvisoryLockRequest as TurnRequest,
+  /** @deprecated Use `AdvisoryLocks`. */
+  AdvisoryLocks as Turns,
+  /** @deprecated Use `AdvisoryLockTable`. */
+  AdvisoryLockTable as TurnBoard,
+} from "./replica/locks/index.ts";
 export type {
   /** @deprecated Use `WriteThrottle`. */
   WriteThrottle as WriteBrake,

@@ -242,7 +242,6 @@ export {
 } from "./directory/index.ts";
 export type { DirectoryRequest, DirectoryResponse } from "./directory/request.ts";
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
-export type { ClaimRequest } from "./locks/index.ts";
 export type { PlannedAction } from "./migration/growth/index.ts";
 export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
@@ -279,6 +278,7 @@ export {
   type SessionTimeouts,
 } from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
+export type { ClaimRequest } from "./replica/locks/index.ts";
 export type { MemoryBudget } from "./replica/memory-budget.ts";
 export type { MemoryEstimate } from "./replica/memory-estimate.ts";
 export {

@@ -52,15 +52,6 @@ export {
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
 export type { GroupChange, GroupView } from "./directory/request.ts";
-export type { Footprint } from "./locks/advisory-lock-table.ts";
-export type { AdvisoryLockLimits } from "./locks/advisory-locks.ts";
-export {
-  ADVISORY_LOCK_KEYS_MAX,
-  type AdvisoryLockCounters,
-  type AdvisoryLockRequest,
-  AdvisoryLocks,
-  AdvisoryLockTable,
-} from "./locks/index.ts";
 export type { GrowthReport, NodeUsage, ReplicaUsage } from "./migration/growth/index.ts";
 export type { StalledMigration } from "./migration/migration-progress.ts";
 export type { Router } from "./node/router.ts";
@@ -83,6 +74,15 @@ export type { CoordinatorRequest } from "./ports/shard-access.ts";
 export { SLOW_BYTES_PER_MS } from "./ports/transfer-time.ts";
 export type { Certification } from "./replica/certifications.ts";
 export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
+export type { Footprint } from "./replica/locks/advisory-lock-table.ts";
+export type { AdvisoryLockLimits } from "./replica/locks/advisory-locks.ts";
+export {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockCounters,
+  type AdvisoryLockRequest,
+  AdvisoryLocks,
+  AdvisoryLockTable,
+} from "./replica/locks/index.ts";
 export type { ShardLog } from "./replica/shard-log.ts";
 export type { ShardReplica } from "./replica/shard-replica.ts";
 export type { SharedCommits } from "./replica/shared-commits.ts";

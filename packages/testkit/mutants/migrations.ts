@@ -33,7 +33,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-1-watch",
     description: "A watch skips a second of commits when its keys move.",
-    file: cluster("watch/watch-position.ts"),
+    file: cluster("session/watch/watch-position.ts"),
     search: "({ part: each, after, origin })",
     replace: "({ part: each, after: (after + 2048 * 1000) as CommitTimestamp, origin })",
   },
@@ -226,7 +226,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "sh-18-two-streams",
     description: "A watch asks a merged shard once for the keys of each former shard.",
-    file: cluster("watch/cluster-watch.ts"),
+    file: cluster("session/watch/cluster-watch.ts"),
     search: "epoch !== placement.keys?.epochOf(shard)",
     replace: "epoch === shard + 0.5",
   },
@@ -266,7 +266,7 @@ export const migrationsMutants: MutantSuite = {
     10,
     {
       root: "cluster",
-      args: "-t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/watch shard-removal",
+      args: "-t 'seed .?.$|SH-' src/shard/shard-migration src/migration/copy-keys src/session/watch shard-removal",
       isLong: true,
     },
     { root: "cluster", args: "-t SH- simulated/removal simulated/after-migrations simulated/supervision" },

@@ -4,10 +4,10 @@
  * two shards, and the key map here follows them (docs/internals/spec/key-migration.md).
  */
 
-import { LOCK_SHARD } from "../locks/advisory-locks.ts";
 import { SHARDS_MAX } from "../placement/cluster-layout.ts";
 import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
+import { LOCK_SHARD } from "../replica/locks/advisory-locks.ts";
 import { type Change, Refused } from "./change.ts";
 import {
   DIRECTORY_GROUP,

@@ -7,8 +7,8 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
-import { releaseOf } from "../locks/claim-request.ts";
 import type { Placement } from "../placement/placement.ts";
+import { releaseOf } from "../ports/claim-request.ts";
 import {
   type CommitRequest,
   isSentOnce,

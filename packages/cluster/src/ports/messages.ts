@@ -1,8 +1,7 @@
 /** The requests to a shard's replica, and its responses. Every request may be resent. */
 import type { Request, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import type { AdvisoryLockRequest } from "../locks/advisory-locks.ts";
-import type { ClaimRequest } from "../locks/claim-request.ts";
+import type { AdvisoryLockRequest } from "../replica/locks/advisory-locks.ts";
 import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { ChangesResult } from "../shard/changes.ts";
 import type { MigrationCommand } from "../shard/command.ts";
@@ -13,6 +12,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
+import type { ClaimRequest } from "./claim-request.ts";
 
 export type CommitRequest = Request<ShardTransaction, Commitment, Refusal>;
 

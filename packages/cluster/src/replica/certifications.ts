@@ -11,8 +11,7 @@
 
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
-import type { AdvisoryLocks } from "../locks/advisory-locks.ts";
-import type { ClaimRequest } from "../locks/claim-request.ts";
+import type { ClaimRequest } from "../ports/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
 import { unmergeable } from "../shard/certify.ts";
@@ -25,6 +24,7 @@ import { pause } from "../time/pause.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
 import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
+import type { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { estimateMemory } from "./memory-estimate.ts";
 import { RequestedClaims } from "./requested-claims.ts";

@@ -3,7 +3,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { change, cities, range, TableLog, writeOf } from "../../test/table-log.ts";
-import { type ClaimRequest, releaseOf } from "../locks/claim-request.ts";
+import { type ClaimRequest, releaseOf } from "../ports/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { LATEST_VERSION, type ShardTransaction } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";

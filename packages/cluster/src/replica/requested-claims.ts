@@ -6,7 +6,7 @@
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../locks/claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../ports/claim-request.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
 import { footprintOf } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";

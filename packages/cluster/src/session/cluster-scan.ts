@@ -7,11 +7,11 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
-import { ScannedKeys } from "../locks/read-ranges.ts";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { pause } from "../time/pause.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
+import { ScannedKeys } from "./locks/read-ranges.ts";
 import { holds, type Part, partsOf } from "./parts.ts";
 import type { SeenKey } from "./read-log.ts";
 

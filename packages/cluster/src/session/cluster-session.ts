@@ -6,13 +6,13 @@
 import type { BatchInput, LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { live, transact } from "@khonsu/core/transactions";
-import { ClusterWatch, type ClusterWatchOptions } from "../watch/cluster-watch.ts";
 import { ClusterAttempts, type ClusterTransactOptions } from "./attempts.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { LiveAttempts } from "./live/live-attempts.ts";
 import type { SessionPosition } from "./seen-times.ts";
 import { type ClusterSessionOptions, type ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 import { type Upload, type UploadOptions, uploadRows } from "./uploads/upload.ts";
+import { ClusterWatch, type ClusterWatchOptions } from "./watch/cluster-watch.ts";
 
 export class ClusterSession {
   readonly #host: SessionHost;

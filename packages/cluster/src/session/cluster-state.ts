@@ -12,11 +12,11 @@ import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tab
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
-import type { AdvisoryLockTable } from "../locks/advisory-lock-table.ts";
-import type { OwnClaim } from "../locks/claim-request.ts";
 import type { KeyTable } from "../placement/placement.ts";
+import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
+import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
 import {
@@ -30,10 +30,10 @@ import {
 } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { probeVersion, reportedVersion, versionOfOwner } from "./feature-versions.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
+import { probeVersion, reportedVersion, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";

@@ -8,13 +8,6 @@
  */
 
 export type { LoadOptions } from "@khonsu/core/tables";
-export {
-  type ClusterChange,
-  type ClusterCommitEvent,
-  ClusterWatch,
-  type ClusterWatchOptions,
-} from "../watch/cluster-watch.ts";
-export type { WatchPosition, WatchStart } from "../watch/watch-position.ts";
 export type { ClusterTransactOptions } from "./attempts.ts";
 export { ClusterSession } from "./cluster-session.ts";
 export type { Consistency } from "./cluster-state.ts";
@@ -23,3 +16,10 @@ export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";
 export type { ClusterSessionOptions, ClusterTransactionOptions, ConnectionState } from "./session-host.ts";
 export { Upload, type UploadOptions } from "./uploads/upload.ts";
+export {
+  type ClusterChange,
+  type ClusterCommitEvent,
+  ClusterWatch,
+  type ClusterWatchOptions,
+} from "./watch/cluster-watch.ts";
+export type { WatchPosition, WatchStart } from "./watch/watch-position.ts";

@@ -3,13 +3,13 @@
  * Each round trip of a lock's holder delays all transactions that wait for the lock.
  */
 import { isSameKeyName } from "@khonsu/core/tables";
-import { type AdvisoryLockRequest, LOCK_SHARD } from "../locks/advisory-locks.ts";
 import type { LockResponse } from "../ports/messages.ts";
+import { type AdvisoryLockRequest, LOCK_SHARD } from "../replica/locks/advisory-locks.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { LOCK_READS_VERSION, type RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
-import { reportedVersion } from "./feature-versions.ts";
 import type { SeenKey } from "./read-log.ts";
+import { reportedVersion } from "./reported-versions.ts";
 import { READS_MAX } from "./row-requests.ts";
 
 const KEYS_MAX = 64;

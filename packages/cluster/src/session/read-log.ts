@@ -4,10 +4,10 @@
  */
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
 import type { StoredValue } from "@khonsu/core/values";
-import { ReadRanges } from "../locks/read-ranges.ts";
 import type { KeyTable } from "../placement/placement.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
+import { ReadRanges } from "./locks/read-ranges.ts";
 import { type Part, partitionedBy, partOf } from "./parts.ts";
 import { RowReads } from "./row-reads.ts";
 

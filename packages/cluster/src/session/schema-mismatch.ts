@@ -4,8 +4,8 @@ import type { Schema } from "@khonsu/core/apache-arrow";
 import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { ClusterState } from "./cluster-state.ts";
-import { probeVersion } from "./feature-versions.ts";
 import { runsOf } from "./operations.ts";
+import { probeVersion } from "./reported-versions.ts";
 import { type Intent, stepsOf } from "./write-intent.ts";
 
 /**

@@ -14,8 +14,8 @@ import {
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { reportedVersion, versionOfShard } from "./feature-versions.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
+import { reportedVersion, versionOfShard } from "./reported-versions.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
 import {

@@ -11,7 +11,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
 import { change, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { toSeen } from "../session/cluster-state.ts";
-import { changedRows, WatchedTables } from "../watch/watched-tables.ts";
+import { changedRows, WatchedTables } from "../session/watch/watched-tables.ts";
 import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { changesAfter } from "./changes.ts";

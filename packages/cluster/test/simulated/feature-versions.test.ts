@@ -7,7 +7,7 @@ import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-ar
 import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
-import { reportedVersion } from "../../src/session/feature-versions.ts";
+import { reportedVersion } from "../../src/session/reported-versions.ts";
 import { MIXED_ROWS_VERSION } from "../../src/shard/transaction.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };

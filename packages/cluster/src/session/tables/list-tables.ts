@@ -16,8 +16,8 @@ import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
-import { callPassively, reportedVersion, versionOfShard } from "../feature-versions.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
+import { callPassively, reportedVersion, versionOfShard } from "../reported-versions.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;

@@ -25,10 +25,9 @@ import {
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
-
-import { type IndexRead, IndexRows } from "../../locks/read-ranges.ts";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnHead, ownHead } from "./own-head.ts";

@@ -24,8 +24,8 @@ import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
-import { type ShardClient, versionOfOwner } from "../feature-versions.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
+import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
 import type { WriteIntent } from "../write-intent.ts";
 
 /** The rows that a shard has selected in a declared table. */

@@ -9,7 +9,7 @@ import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { UploadReference } from "../../shard/transaction.ts";
 import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
 import { jittered, pause } from "../../time/pause.ts";
-import type { ShardClient } from "../feature-versions.ts";
+import type { ShardClient } from "../reported-versions.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;

@@ -12,7 +12,7 @@ import { expect, test } from "vitest";
 import { World } from "../../../test/migration-world.ts";
 import { change, merge, pictures, put, range, restored, TableLog } from "../../../test/table-log.ts";
 import { toPieces } from "../../migration/pieces.ts";
-import { WatchedTables } from "../../watch/watched-tables.ts";
+import { WatchedTables } from "../../session/watch/watched-tables.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "../../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";

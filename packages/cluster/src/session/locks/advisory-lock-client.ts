@@ -6,15 +6,15 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { LockResponse } from "../ports/messages.ts";
-import type { SessionHost } from "../session/session-host.ts";
-import type { Footprint } from "./advisory-lock-table.ts";
+import type { LockResponse } from "../../ports/messages.ts";
+import type { Footprint } from "../../replica/locks/advisory-lock-table.ts";
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type AdvisoryLockRequest,
   DEFAULT_LOCK_LIMITS,
   LOCK_SHARD,
-} from "./advisory-locks.ts";
+} from "../../replica/locks/advisory-locks.ts";
+import type { SessionHost } from "../session-host.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
 const RENEW_MS = 200;

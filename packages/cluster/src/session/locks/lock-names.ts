@@ -2,10 +2,10 @@
 
 import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { KeyValue } from "@khonsu/core/values";
-import type { ClusterState } from "../session/cluster-state.ts";
-import { onlyRowsOf, type WriteIntent } from "../session/write-intent.ts";
-import type { AdvisoryLockTable, Footprint } from "./advisory-lock-table.ts";
-import { ADVISORY_LOCK_KEYS_MAX } from "./advisory-locks.ts";
+import type { AdvisoryLockTable, Footprint } from "../../replica/locks/advisory-lock-table.ts";
+import { ADVISORY_LOCK_KEYS_MAX } from "../../replica/locks/advisory-locks.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { onlyRowsOf, type WriteIntent } from "../write-intent.ts";
 
 /** The keys and rows that the commit of an attempt depends on. */
 export function footprintOf({ isolation, reads, writes }: ClusterState): Footprint {

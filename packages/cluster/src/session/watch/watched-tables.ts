@@ -6,9 +6,9 @@ import type { ChangedRows } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { columnsOfKey } from "@khonsu/core/tables";
 import { concatWidening, findRows, narrowed, toBatch } from "@khonsu/core/values";
-import type { ChangeSet } from "../shard/changes.ts";
-import { decodeRows, type RowsChange } from "../shard/rows-change.ts";
-import { ShardValue } from "../shard/values/shard-value.ts";
+import type { ChangeSet } from "../../shard/changes.ts";
+import { decodeRows, type RowsChange } from "../../shard/rows-change.ts";
+import { ShardValue } from "../../shard/values/shard-value.ts";
 
 export class WatchedTables {
   readonly #tables = new Map<string, ShardValue>();

@@ -19,8 +19,8 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { RowsRead } from "../shard/transaction.ts";
-import { Deadlines } from "../time/deadlines.ts";
+import type { RowsRead } from "../../shard/transaction.ts";
+import { Deadlines } from "../../time/deadlines.ts";
 import { AdvisoryLockTable, type Footprint } from "./advisory-lock-table.ts";
 
 export interface AdvisoryLockRequest extends Footprint {

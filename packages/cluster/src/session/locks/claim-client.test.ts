@@ -1,8 +1,8 @@
 /** Tests for how long a client requests its claims (TX-56). */
 import { expect, test } from "vitest";
-import { ManualRuntime } from "../../test/manual-runtime.ts";
+import { ManualRuntime } from "../../../test/manual-runtime.ts";
+import { type ClaimRequest, holderOfClaim } from "../../ports/claim-request.ts";
 import { ClaimClient } from "./claim-client.ts";
-import { type ClaimRequest, holderOfClaim } from "./claim-request.ts";
 
 test("a renewal keeps the end of a claim that had to wait for earlier writers", async () => {
   const runtime = new ManualRuntime();

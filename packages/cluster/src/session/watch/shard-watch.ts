@@ -5,13 +5,13 @@
 
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { ClusterError } from "../errors.ts";
-import { WATCH_TIMEOUT_MS } from "../ports/messages.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import { versionOfShard } from "../session/feature-versions.ts";
-import { holds } from "../session/parts.ts";
-import type { ChangeSet, ChangesResult } from "../shard/changes.ts";
-import { ROWS_VERSION, TABLES_VERSION } from "../shard/transaction.ts";
+import { ClusterError } from "../../errors.ts";
+import { WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
+import { ROWS_VERSION, TABLES_VERSION } from "../../shard/transaction.ts";
+import { holds } from "../parts.ts";
+import { versionOfShard } from "../reported-versions.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 

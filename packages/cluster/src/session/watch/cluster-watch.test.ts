@@ -3,8 +3,8 @@ import { rowType } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Float64, Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { World } from "../../test/migration-world.ts";
-import type { ClusterSession } from "../session/cluster-session.ts";
+import { World } from "../../../test/migration-world.ts";
+import type { ClusterSession } from "../cluster-session.ts";
 import type { ClusterCommitEvent, ClusterWatch } from "./cluster-watch.ts";
 
 const Account = rowType({ id: new Int32(), balance: new Float64() }, { key: "id" });

@@ -6,12 +6,12 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { scanPlan } from "@khonsu/core/transactions";
-import type { ClusterState } from "../session/cluster-state.ts";
-import type { SessionHost } from "../session/session-host.ts";
-import { onlyRowsOf } from "../session/write-intent.ts";
-import type { RowsRead } from "../shard/transaction.ts";
-import type { Validation } from "../shard/validate.ts";
-import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "./claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
+import type { RowsRead } from "../../shard/transaction.ts";
+import type { Validation } from "../../shard/validate.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import type { SessionHost } from "../session-host.ts";
+import { onlyRowsOf } from "../write-intent.ts";
 
 /** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
 const CONFLICTS_MIN = 2;

@@ -11,10 +11,10 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { refuseUnknownBounds } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { toBatch } from "@khonsu/core/values";
-import { ClusterError } from "../errors.ts";
-import type { ShardAccess } from "../ports/shard-access.ts";
-import { partsOf } from "../session/parts.ts";
-import type { ChangedKey, ChangeSet } from "../shard/changes.ts";
+import { ClusterError } from "../../errors.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import type { ChangedKey, ChangeSet } from "../../shard/changes.ts";
+import { partsOf } from "../parts.ts";
 import { type Changes, requestChanges, ShardWatch } from "./shard-watch.ts";
 import {
   type Cursor,

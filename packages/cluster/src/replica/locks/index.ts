@@ -7,6 +7,8 @@
  * commits (docs/internals/adr/0019-turns-at-contended-keys.md). A writer that keeps losing despite its lock
  * requests a claim (`claim-client.ts`).
  */
+
+export type { ClaimRequest } from "../../ports/claim-request.ts";
 export { AdvisoryLockTable } from "./advisory-lock-table.ts";
 export {
   ADVISORY_LOCK_KEYS_MAX,
@@ -14,4 +16,3 @@ export {
   type AdvisoryLockRequest,
   AdvisoryLocks,
 } from "./advisory-locks.ts";
-export type { ClaimRequest } from "./claim-request.ts";

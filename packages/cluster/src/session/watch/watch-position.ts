@@ -1,10 +1,10 @@
 /** Watch positions: how far a watch has come in each shard, and where another one can resume. */
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { ClusterError } from "../errors.ts";
-import type { Span } from "../placement/key-layout.ts";
-import { KeyMap } from "../placement/key-map.ts";
-import type { KeyPlacement, KeyTable } from "../placement/placement.ts";
-import { holds, type Part, partitionedBy, partOf, partsOf } from "../session/parts.ts";
+import { ClusterError } from "../../errors.ts";
+import type { Span } from "../../placement/key-layout.ts";
+import { KeyMap } from "../../placement/key-map.ts";
+import type { KeyPlacement, KeyTable } from "../../placement/placement.ts";
+import { holds, type Part, partitionedBy, partOf, partsOf } from "../parts.ts";
 
 /**
  * For each shard, the timestamp up to which the watch has reported everything. It is plain JSON that can be
