@@ -1,8 +1,9 @@
 version: v2
-clean: true
+# `clean` would delete all of src, so the `generate` script removes the previous output instead.
+clean: false
 plugins:
   - local: [node, ../../tools/codec-generator/src/main.ts]
-    out: src/gen
+    out: src
     # The codec of a message depends on how other files use it.
     strategy: all
 inputs:

@@ -4,11 +4,11 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
-import { type Definition, type Entry, Frame } from "../gen/backup/backup.ts";
 import { assertWellFormed, encode } from "../protobuf/fields.ts";
 import { checksumOf } from "../protobuf/frames.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
 import { digestAfter, frameOf, preamble, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
+import { type Definition, type Entry, Frame } from "./gen/backup.ts";
 
 /** The progress of a backup or a restore. */
 export interface BackupProgress {

@@ -6,10 +6,10 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { decodeDefinition } from "@khonsu/core/tables";
 import { concatWidening, decodeBatches, encodeBatches } from "@khonsu/core/values";
-import { Frame, type Manifest } from "../gen/backup/backup.ts";
 import { checkKey, decode } from "../protobuf/fields.ts";
 import type { BackupManifest } from "./backup-frames.ts";
 import { corrupt, digestAfter, readFrames, TABLES_FORMAT } from "./framing.ts";
+import { Frame, type Manifest } from "./gen/backup.ts";
 
 // Without `ignoreBOM` a key that begins with U+FEFF would lose it.
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });

@@ -5,12 +5,12 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { SliceDigestRequest, SliceDigestResponse } from "../gen/shard/comparison.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
 import { decodeSent, encode } from "../protobuf/fields.ts";
 import type { ShardReplica } from "../replica/shard-replica.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { pause } from "../time/pause.ts";
+import { SliceDigestRequest, SliceDigestResponse } from "../wire/gen/comparison.ts";
 import { entriesOf, type Slice, sliceFrom } from "./slice.ts";
 import { SliceDigest } from "./slice-digest.ts";
 

@@ -2,10 +2,11 @@
  * Encodes and decodes the directory's state, commands, requests and responses (proto/khonsu/directory/v1).
  * Unknown fields are errors.
  */
-import { Command, State } from "../gen/directory/directory.ts";
-import { Request, Response } from "../gen/directory/request.ts";
+
 import { type Codec, decodeSent, encode } from "../protobuf/fields.ts";
 import type { DirectoryCommand } from "./command.ts";
+import { Command, State } from "./gen/directory.ts";
+import { Request, Response } from "./gen/request.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import type { DirectoryState } from "./state.ts";
 

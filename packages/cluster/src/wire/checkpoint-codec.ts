@@ -5,7 +5,6 @@
  * changed.
  */
 import { formatTransactionId } from "@khonsu/2pc";
-import { CheckpointRecord, OutcomeEntry } from "../gen/shard/checkpoint.ts";
 import { encode } from "../protobuf/fields.ts";
 import { toFrames } from "../protobuf/frames.ts";
 import { WireWriter } from "../protobuf/wire-writer.ts";
@@ -17,6 +16,7 @@ import type {
 } from "../shard/state-machine.ts";
 import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
+import { CheckpointRecord, OutcomeEntry } from "./gen/checkpoint.ts";
 
 /** The format is the feature version of the shard. */
 export const FORMAT = LATEST_VERSION;

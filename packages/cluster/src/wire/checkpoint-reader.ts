@@ -1,13 +1,6 @@
 /** Reads the records of a checkpoint, and checks that all are present and in order. */
 import { compareTransactionIds, type Entry } from "@khonsu/2pc";
 import { ClusterError } from "../errors.ts";
-import {
-  type CheckpointEnd,
-  type CheckpointHeader,
-  CheckpointRecord,
-  type OutcomeEntry,
-  type VersionEntry,
-} from "../gen/shard/checkpoint.ts";
 import { ByteQueue } from "../protobuf/byte-queue.ts";
 import { decode } from "../protobuf/fields.ts";
 import { FrameReader } from "../protobuf/frames.ts";
@@ -21,6 +14,13 @@ import {
 } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { ShardValue } from "../shard/values/shard-value.ts";
+import {
+  type CheckpointEnd,
+  type CheckpointHeader,
+  CheckpointRecord,
+  type OutcomeEntry,
+  type VersionEntry,
+} from "./gen/checkpoint.ts";
 
 export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 

@@ -1,9 +1,9 @@
 /** Encodes and decodes the entries of a shard's log (proto/khonsu/shard/v1/entry.proto). */
 
 import { ClusterError } from "../errors.ts";
-import { Entry } from "../gen/shard/entry.ts";
 import { decode, encode } from "../protobuf/fields.ts";
 import type { Command } from "../shard/command.ts";
+import { Entry } from "./gen/entry.ts";
 
 /** @throws RangeError for keys or column names that are not well-formed strings */
 export function encodeCommand(command: Command): Uint8Array {

@@ -2,13 +2,14 @@
  * Encodes and decodes the requests to a shard or a coordinator, and their responses (proto/khonsu/shard/v1).
  * The rows in them stay encoded.
  */
-import * as coordinator from "../gen/shard/coordinator.ts";
-import * as migration from "../gen/shard/migration.ts";
-import * as shard from "../gen/shard/request.ts";
+
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { CommitResult, CoordinatorRequest } from "../ports/shard-access.ts";
 import { type Codec, decodeSent, encode, encodePooled, malformed } from "../protobuf/fields.ts";
+import * as coordinator from "./gen/coordinator.ts";
+import * as migration from "./gen/migration.ts";
+import * as shard from "./gen/request.ts";
 
 /** A step of two-phase commit is sent as a log entry, or as an inquiry, which bypasses the log. */
 const shardRequest: Codec<ShardRequest> = {

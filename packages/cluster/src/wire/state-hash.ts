@@ -7,10 +7,10 @@
  */
 import { formatTransactionId } from "@khonsu/2pc";
 import { xxHash32 } from "@khonsu/core/values";
-import { MigrationState } from "../gen/shard/migration.ts";
 import { encode } from "../protobuf/fields.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { encodeOutcomeEntry } from "./checkpoint-codec.ts";
+import { MigrationState } from "./gen/migration.ts";
 
 /**
  * The hash, as an unsigned 32-bit integer. The time depends on the number of keys and outcomes, not on the

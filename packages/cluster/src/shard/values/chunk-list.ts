@@ -7,8 +7,8 @@
 
 import { RowList } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
-import type { WholeTable } from "../../gen/shard/chunk.ts";
 import { append, NO_ITEMS } from "../../protobuf/codec.ts";
+import type { WholeTable } from "../gen/chunk.ts";
 import type { RowsChange } from "../rows-change.ts";
 import { partsBySize } from "../tables/table-parts.ts";
 import { type PackedBytes, SharedBytes } from "./shared-bytes.ts";

@@ -11,8 +11,8 @@
  */
 import { keyNameAfter } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
-import { ChangeChunk, DefinitionChunk, WholeTable } from "../../gen/shard/chunk.ts";
 import { decode, encode, encodeBriefly } from "../../protobuf/fields.ts";
+import { ChangeChunk, DefinitionChunk, WholeTable } from "../gen/chunk.ts";
 import type { RowsChange } from "../rows-change.ts";
 
 const CHANGE_MARK = Uint8Array.of(0x4b, 0x52, 0x4f, 0x57);

@@ -1,5 +1,5 @@
 /** The checks and conversions of the messages in proto/khonsu/directory/v1/request.proto. */
-import type { DirectoryRequest, GroupChange } from "../../directory/request.ts";
+import type { DirectoryRequest, GroupChange } from "../request.ts";
 
 type ChangeGroup = Extract<DirectoryRequest, { kind: "changeGroup" }>;
 type ChangeMessage = Omit<ChangeGroup, "change"> &

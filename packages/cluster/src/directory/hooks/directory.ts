@@ -1,7 +1,8 @@
 /** The checks and conversions of the messages in proto/khonsu/directory/v1/directory.proto. */
-import type { DirectoryRefusal } from "../../directory/command.ts";
-import type { DirectoryState, GroupRecord, Member } from "../../directory/state.ts";
+
 import { checkErrorCode } from "../../protobuf/fields.ts";
+import type { DirectoryRefusal } from "../command.ts";
+import type { DirectoryState, GroupRecord, Member } from "../state.ts";
 
 type StateMessage = Omit<DirectoryState, "members" | "groups"> & {
   readonly members: readonly Member[];
