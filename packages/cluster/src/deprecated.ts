@@ -9,10 +9,6 @@ export type {
   /** @deprecated Use `CallNode`. */
   CallNode as AskNode,
 } from "./directory/directory.ts";
-export {
-  /** @deprecated Use `COOLDOWN_MS_DEFAULT`. */
-  COOLDOWN_MS_DEFAULT as REST_MS_DEFAULT,
-} from "./directory/index.ts";
 export { shiftsOf } from "./directory/migration-changes.ts";
 export type {
   /** @deprecated Use `DirectoryRequest`. */
@@ -380,12 +376,22 @@ export type {
   /** @deprecated Use `PlannedAction`. */
   PlannedAction as Outlook,
 } from "./migration/growth/index.ts";
+export {
+  /** @deprecated Use `COOLDOWN_MS_DEFAULT`. */
+  COOLDOWN_MS_DEFAULT as REST_MS_DEFAULT,
+} from "./placement/cluster-layout.ts";
 export type {
   Shift,
   /** @deprecated Use `KeyMove`. */
   Shift as KeyMigration,
   ShiftRecord,
 } from "./placement/key-layout.ts";
+export {
+  /** @deprecated Use `ADVISORY_LOCK_KEYS_MAX`. */
+  ADVISORY_LOCK_KEYS_MAX as TURN_KEYS_MAX,
+  /** @deprecated Use `AdvisoryLockRequest`. */
+  type AdvisoryLockRequest as TurnRequest,
+} from "./ports/advisory-lock-request.ts";
 export {
   /** @deprecated Use `ServedResponse`. */
   type ServedResponse as Answer,
@@ -413,12 +419,8 @@ export type {
   AdvisoryLockLimits as TurnLimits,
 } from "./replica/locks/advisory-locks.ts";
 export {
-  /** @deprecated Use `ADVISORY_LOCK_KEYS_MAX`. */
-  ADVISORY_LOCK_KEYS_MAX as TURN_KEYS_MAX,
   /** @deprecated Use `AdvisoryLockCounters`. */
   type AdvisoryLockCounters as TurnCounters,
-  /** @deprecated Use `AdvisoryLockRequest`. */
-  type AdvisoryLockRequest as TurnRequest,
   /** @deprecated Use `AdvisoryLocks`. */
   AdvisoryLocks as Turns,
   /** @deprecated Use `AdvisoryLockTable`. */

@@ -6,7 +6,32 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { ConflictDetail, ErrorCode } from "@khonsu/core";
 import { KhonsuError } from "@khonsu/core/errors";
-import type { DirectoryRefusalCode } from "./directory/command.ts";
+
+/** Why the directory rejected a change. A rejected change has no effect. */
+export type DirectoryRefusalCode =
+  /** The node cannot make the change, or does not know whether it was made. Retryable. */
+  | "KHONSU_UNAVAILABLE"
+  /** The cluster is not bootstrapped yet. Retryable. */
+  | "KHONSU_NOT_FOUNDED"
+  /** There is no member with this number. */
+  | "KHONSU_MEMBER_UNKNOWN"
+  /** The member has left. A node with an empty disk may reuse its number. */
+  | "KHONSU_MEMBER_RETIRED"
+  /** Another running node has this number. */
+  | "KHONSU_NODE_ID_TAKEN"
+  /**
+   * Fewer members would remain than a shard has replicas. Add a member first, or lower the number of
+   * replicas.
+   */
+  | "KHONSU_TOO_FEW_MEMBERS"
+  /** A group would lose its majority of intact replicas. */
+  | "KHONSU_MAJORITY_LOST"
+  /** The move does not match the group: another move is in progress, or this one is already complete. */
+  | "KHONSU_MOVE_REFUSED"
+  /** The keys cannot be migrated: another migration is in progress, or the shard does not own them. */
+  | "KHONSU_SHIFT_REFUSED"
+  /** A value is out of range. */
+  | "KHONSU_INVALID_OPTION";
 
 export type ClusterErrorCode =
   /** The codes of the embedded store, for the same errors in a cluster. */

@@ -234,19 +234,24 @@ export {
   type WriteThrottle,
 } from "./deprecated.ts";
 export type { CallNode } from "./directory/directory.ts";
-export {
-  type ClusterLayout,
-  ClusterMember,
-  type ClusterMemberOptions,
-  type RecordStore,
-} from "./directory/index.ts";
+export type { RecordStore } from "./directory/index.ts";
 export type { DirectoryRequest, DirectoryResponse } from "./directory/request.ts";
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
+export {
+  ClusterMember,
+  type ClusterMemberOptions,
+} from "./member/index.ts";
 export type { PlannedAction } from "./migration/growth/index.ts";
 export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
+export type { ClusterLayout } from "./placement/cluster-layout.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
 // In this entry point, `KeyMigration` has the released names of fields.
 export type { KeyMigration as KeyMove } from "./placement/key-layout.ts";
+export type {
+  KeyPlacement,
+  Placement,
+} from "./placement/placement.ts";
+export type { ClaimRequest } from "./ports/claim-request.ts";
 export type {
   CommitCoordinator,
   CommitResult,
@@ -254,11 +259,9 @@ export type {
   ConsensusStatus,
   GroupAdmin,
   GroupMembership,
-  KeyPlacement,
   KnownOutcome,
   LogApplication,
   OpenConsensus,
-  Placement,
   PreparedSummary,
   ReplicaStart,
   RescueFacts,
@@ -271,6 +274,7 @@ export type {
   StartMode,
   Transport,
 } from "./ports/index.ts";
+export type { MemoryEstimate } from "./ports/messages.ts";
 export {
   DEFAULT_RETENTION,
   DEFAULT_TIMEOUTS,
@@ -278,9 +282,7 @@ export {
   type SessionTimeouts,
 } from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
-export type { ClaimRequest } from "./replica/locks/index.ts";
 export type { MemoryBudget } from "./replica/memory-budget.ts";
-export type { MemoryEstimate } from "./replica/memory-estimate.ts";
 export {
   type ClusterChange,
   type ClusterCommitEvent,

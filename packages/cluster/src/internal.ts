@@ -22,12 +22,10 @@ export type { DirectoryOutcome, DirectoryRefusal } from "./directory/command.ts"
 export type { DirectoryOptions } from "./directory/directory.ts";
 export {
   type Admission,
-  COOLDOWN_MS_DEFAULT,
   DIRECTORY_GROUP,
   Directory,
   type DirectoryCommand,
   DirectoryPlacement,
-  type DirectoryRefusalCode,
   type DirectoryState,
   type GroupMove,
   type GroupRecord,
@@ -36,50 +34,58 @@ export {
   type MemberState,
   type MigrationRecord,
   migrationsOf,
-  REPLICAS_DEFAULT,
-  REPLICAS_MAX,
-  type ReplicaIdentity,
   relationOf,
   type SeenStart,
-  SHARD_BYTES_DEFAULT,
-  SHARDS_DEFAULT,
-  SHARDS_MAX,
-  type ShardChange,
   type Starts,
   shardsOf,
   spareShards,
 } from "./directory/index.ts";
 export type { LeaderSurvey } from "./directory/membership/leader-survey.ts";
 export type { NodeRecord, NodeRecordKeeper, OpenedReplica } from "./directory/membership/node-record.ts";
-export type { GroupChange, GroupView } from "./directory/request.ts";
-export type { GrowthReport, NodeUsage, ReplicaUsage } from "./migration/growth/index.ts";
+export type { GroupChange, GroupView, NodeUsage, ReplicaUsage } from "./directory/request.ts";
+export type { DirectoryRefusalCode } from "./errors.ts";
+export type { GrowthReport } from "./migration/growth/index.ts";
 export type { StalledMigration } from "./migration/migration-progress.ts";
+export type { ShardChange } from "./migration/plan-migration.ts";
 export type { Router } from "./node/router.ts";
+export {
+  COOLDOWN_MS_DEFAULT,
+  REPLICAS_DEFAULT,
+  REPLICAS_MAX,
+  SHARD_BYTES_DEFAULT,
+  SHARDS_DEFAULT,
+  SHARDS_MAX,
+} from "./placement/cluster-layout.ts";
 export { KeyMap, type KeyMapOptions, LiveKeyMap } from "./placement/index.ts";
+export type {
+  KeyLayout,
+  KeyMigration,
+  RemovedShard,
+  Span,
+} from "./placement/key-layout.ts";
+export type { KeyTable } from "./placement/placement.ts";
+export type { Footprint } from "./ports/advisory-lock-request.ts";
+export {
+  ADVISORY_LOCK_KEYS_MAX,
+  type AdvisoryLockRequest,
+} from "./ports/advisory-lock-request.ts";
 export {
   type CommitRequest,
   type DigestRequest,
   isSentOnce,
-  type KeyLayout,
-  type KeyMigration,
-  type KeyTable,
   type ReadTime,
-  type RemovedShard,
+  type ReplicaIdentity,
   type ServedResponse,
   type ShardEpoch,
-  type Span,
   WATCH_TIMEOUT_MS,
 } from "./ports/index.ts";
 export type { CoordinatorRequest } from "./ports/shard-access.ts";
 export { SLOW_BYTES_PER_MS } from "./ports/transfer-time.ts";
 export type { Certification } from "./replica/certifications.ts";
 export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
-export type { Footprint } from "./replica/locks/advisory-lock-table.ts";
 export type { AdvisoryLockLimits } from "./replica/locks/advisory-locks.ts";
 export {
-  ADVISORY_LOCK_KEYS_MAX,
   type AdvisoryLockCounters,
-  type AdvisoryLockRequest,
   AdvisoryLocks,
   AdvisoryLockTable,
 } from "./replica/locks/index.ts";
@@ -134,7 +140,6 @@ export {
   ShardStateMachine,
   type ShardTransaction,
   ShardValue,
-  stateHash,
   summaryOf,
   uploadApplyMs,
   type Validation,
@@ -175,3 +180,4 @@ export {
   pooledShardRequest,
   pooledShardResponse,
 } from "./wire/request-codec.ts";
+export { stateHash } from "./wire/state-hash.ts";

@@ -1,8 +1,9 @@
 /**
  * `@khonsu/cluster/wire`: the encoding of messages, in protobuf's format.
  *
- * `codec.ts` describes a message once for both directions, on top of `wire-writer.ts` and `wire-reader.ts`.
- * The cluster's own codecs are generated from `proto/khonsu` into `gen/`, and call the functions in `hooks/`.
+ * `protobuf/codec.ts` describes a message once for both directions, on top of a writer and a reader. The
+ * cluster's own codecs are generated from `proto/khonsu` into the `gen/` of the folder that uses them, and
+ * call the functions in its `hooks/`.
  */
 
 export { varintSize, writeVarint } from "@khonsu/core/internal";

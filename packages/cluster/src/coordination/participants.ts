@@ -10,7 +10,6 @@
 
 import type { Runtime } from "@khonsu/core";
 import { ClusterError } from "../errors.ts";
-import type { Router } from "../node/router.ts";
 import type { CommitRequest, ShardResponse } from "../ports/messages.ts";
 import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
@@ -19,7 +18,10 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 
 export interface ParticipantsOptions {
-  readonly router: Pick<Router, "callParticipant">;
+  /** Sends a request to the leader of a shard, and looks for that leader if necessary. */
+  readonly router: {
+    callParticipant(shard: number, request: CommitRequest, mayRetry?: () => boolean): Promise<ShardStatus>;
+  };
   /** The replica of a shard on this node, if it is the leader. */
   readonly ledHere: (shard: number) => Pick<ShardReplica, "participate"> | undefined;
   /** The node that leads a shard, if this node knows it. It may be out of date. */

@@ -1,5 +1,5 @@
 /** The result of a command: a new state of the directory, or the reason for a refusal. */
-import type { DirectoryRefusalCode } from "./command.ts";
+import type { DirectoryRefusalCode } from "../errors.ts";
 import type { DirectoryState } from "./state.ts";
 
 export type Change = DirectoryState | Refused;

@@ -1,6 +1,8 @@
 /** The commands in the directory's log, and their outcomes. Each may be proposed again. */
+import type { DirectoryRefusalCode } from "../errors.ts";
 import type { Span } from "../placement/key-layout.ts";
-import type { DirectoryState, GroupMove, GrowthPolicy, ReplicaIdentity } from "./state.ts";
+import type { ReplicaIdentity } from "../ports/consensus.ts";
+import type { DirectoryState, GroupMove, GrowthPolicy } from "./state.ts";
 
 /** A node that requests membership, or reports its current address. @internal */
 export interface Admission {
@@ -71,32 +73,6 @@ export type DirectoryCommand =
     }
   /** Undefined values are left unchanged. */
   | ({ readonly kind: "setGrowth" } & GrowthPolicy);
-
-/** Why a change was rejected. A rejected change has no effect. */
-export type DirectoryRefusalCode =
-  /** The node cannot make the change, or does not know whether it was made. Retryable. */
-  | "KHONSU_UNAVAILABLE"
-  /** The cluster is not bootstrapped yet. Retryable. */
-  | "KHONSU_NOT_FOUNDED"
-  /** There is no member with this number. */
-  | "KHONSU_MEMBER_UNKNOWN"
-  /** The member has left. A node with an empty disk may reuse its number. */
-  | "KHONSU_MEMBER_RETIRED"
-  /** Another running node has this number. */
-  | "KHONSU_NODE_ID_TAKEN"
-  /**
-   * Fewer members would remain than a shard has replicas. Add a member first, or lower the number of
-   * replicas.
-   */
-  | "KHONSU_TOO_FEW_MEMBERS"
-  /** A group would lose its majority of intact replicas. */
-  | "KHONSU_MAJORITY_LOST"
-  /** The move does not match the group: another move is in progress, or this one is already complete. */
-  | "KHONSU_MOVE_REFUSED"
-  /** The keys cannot be migrated: another migration is in progress, or the shard does not own them. */
-  | "KHONSU_SHIFT_REFUSED"
-  /** A value is out of range. */
-  | "KHONSU_INVALID_OPTION";
 
 /** @internal */
 export interface DirectoryRefusal {

@@ -2,24 +2,11 @@
  * The directory: which nodes belong to the cluster, and which of them have replicas of which shard.
  *
  * A group is a replicated log with its replicas. Each shard is one, and so is the directory itself.
- * `apply.ts` changes the directory's state, `mover.ts` moves replicas when nodes join or leave,
- * `replica-keeper.ts` opens and closes the replicas of one node, `../migration/growth/` splits, merges and
- * removes shards, and `cluster-member.ts` combines the parts.
+ * `apply.ts` changes the directory's state, `mover.ts` moves replicas when nodes join or leave, and
+ * `replica-keeper.ts` opens and closes the replicas of one node.
  */
 
-export { ClusterMember } from "../member/cluster-member.ts";
-export type { ClusterMemberOptions } from "../member/cluster-member-options.ts";
-export type { ShardChange } from "../migration/plan-migration.ts";
-export {
-  type ClusterLayout,
-  COOLDOWN_MS_DEFAULT,
-  REPLICAS_DEFAULT,
-  REPLICAS_MAX,
-  SHARD_BYTES_DEFAULT,
-  SHARDS_DEFAULT,
-  SHARDS_MAX,
-} from "../placement/cluster-layout.ts";
-export type { Admission, DirectoryCommand, DirectoryRefusalCode } from "./command.ts";
+export type { Admission, DirectoryCommand } from "./command.ts";
 export { Directory } from "./directory.ts";
 export { DirectoryPlacement } from "./directory-placement.ts";
 export type { RecordStore } from "./membership/node-record.ts";
@@ -34,5 +21,4 @@ export {
   type Member,
   type MemberState,
   type MigrationRecord,
-  type ReplicaIdentity,
 } from "./state.ts";

@@ -7,7 +7,7 @@
 import { SHARDS_MAX } from "../placement/cluster-layout.ts";
 import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
-import { LOCK_SHARD } from "../replica/locks/advisory-locks.ts";
+import { LOCK_SHARD } from "../ports/advisory-lock-request.ts";
 import { type Change, Refused } from "./change.ts";
 import {
   DIRECTORY_GROUP,

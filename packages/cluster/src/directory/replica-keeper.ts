@@ -8,9 +8,14 @@
  * longer lists it. Its group has removed it by then, or has been dissolved.
  */
 
-import type { ClusterMemberOptions } from "../member/cluster-member-options.ts";
 import type { ClusterNode } from "../node/cluster-node.ts";
-import type { Consensus, OpenConsensus, ReplicaStart, StartMode } from "../ports/consensus.ts";
+import type {
+  Consensus,
+  OpenConsensus,
+  ReplicaIdentity,
+  ReplicaStart,
+  StartMode,
+} from "../ports/consensus.ts";
 import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { MemberContext } from "./directory.ts";
@@ -18,13 +23,7 @@ import { DirectoryLog } from "./directory-log.ts";
 import { FIRST_INCARNATION } from "./membership/bootstrap.ts";
 import type { NodeRecordKeeper, OpenedReplica } from "./membership/node-record.ts";
 import { removeLostReplica } from "./rebalance/lost-replica.ts";
-import {
-  DIRECTORY_GROUP,
-  type DirectoryState,
-  hasReplica,
-  type ReplicaIdentity,
-  replicasIn,
-} from "./state.ts";
+import { DIRECTORY_GROUP, type DirectoryState, hasReplica, replicasIn } from "./state.ts";
 
 export interface ReplicaKeeperOptions extends MemberContext {
   readonly node: ClusterNode;
@@ -32,7 +31,8 @@ export interface ReplicaKeeperOptions extends MemberContext {
   /** Opens the replica of the directory's log. */
   readonly openConsensus: OpenConsensus;
   readonly consensusOf: (group: number) => Consensus | undefined;
-  readonly dropConsensus: ClusterMemberOptions["dropConsensus"];
+  /** Closes the replica of a group and durably deletes its data. `isEnded`: the group has been dissolved. */
+  readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
   /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem: (group: number, error: unknown) => void;
 }

@@ -1,8 +1,8 @@
 /** The requests and responses about membership that nodes exchange outside the replicated log. */
 
-import type { NodeUsage } from "../migration/growth/usage.ts";
+import type { ReplicaIdentity } from "../ports/consensus.ts";
 import type { Admission, DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
-import type { DirectoryState, ReplicaIdentity } from "./state.ts";
+import type { DirectoryState } from "./state.ts";
 
 /** @internal */
 export interface GroupChange {
@@ -17,6 +17,21 @@ export interface GroupView {
   readonly learners: readonly ReplicaIdentity[];
   /** Whether the replica should not lead, because its node is about to stop or it could not take over. */
   readonly isStopping: boolean;
+}
+
+export interface NodeUsage {
+  /** The fraction of one CPU that the node has used recently. */
+  readonly load: number;
+  readonly replicas: readonly ReplicaUsage[];
+}
+
+export interface ReplicaUsage {
+  readonly shard: number;
+  readonly isLeader: boolean;
+  /** The bytes of the newest values. */
+  readonly bytes: number;
+  /** The part of the node's load that is due to this replica, by its share of the requests. */
+  readonly load: number;
 }
 
 /** @internal */

@@ -1,12 +1,12 @@
 /** Serves other nodes' membership requests. An invalid request never causes a rejected promise. */
 
+import type { DirectoryRefusalCode } from "../errors.ts";
 import { ClusterError } from "../errors.ts";
-import type { NodeUsage } from "../migration/growth/usage.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { Admission, DirectoryRefusalCode } from "./command.ts";
+import type { Admission } from "./command.ts";
 import type { CallNode, Directory } from "./directory.ts";
 import type { NodeRecordKeeper } from "./membership/node-record.ts";
-import type { DirectoryRequest, DirectoryResponse, GroupChange } from "./request.ts";
+import type { DirectoryRequest, DirectoryResponse, GroupChange, NodeUsage } from "./request.ts";
 
 export interface ServeContext {
   readonly self: Admission;

@@ -7,19 +7,10 @@
  * its member was on a disk that has since been wiped. It is lost and does not count.
  */
 import type { KeyMigration, RemovedShard, ShiftRecord } from "../placement/key-layout.ts";
+import type { ReplicaIdentity } from "../ports/consensus.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. @internal */
 export const DIRECTORY_GROUP = 2 ** 20;
-
-/**
- * Identifies a replica permanently. A replica that has left its group never returns; its node gets a new
- * incarnation.
- */
-export interface ReplicaIdentity {
-  readonly node: number;
-  /** Starts at 1. */
-  readonly incarnation: number;
-}
 
 /** @internal */
 export type MemberState =

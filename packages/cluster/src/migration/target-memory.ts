@@ -1,7 +1,6 @@
 /** Asks the replicas of a migration's target whether they have room for the keys (SH-24). */
 import type { Runtime } from "@khonsu/core";
-import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
-import type { MemoryEstimate } from "../replica/memory-estimate.ts";
+import type { MemoryEstimate, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { pause } from "../time/pause.ts";
 
 /**

@@ -10,12 +10,11 @@ import { ClusterError } from "../errors.ts";
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { OpenConsensus, ReplicaStart } from "../ports/consensus.ts";
-import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
+import type { MemoryEstimate, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
 import { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { MemoryBudget } from "../replica/memory-budget.ts";
-import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import { ShardLog } from "../replica/shard-log.ts";
 import { DEFAULT_TIMEOUTS, type SessionTimeouts, ShardReplica } from "../replica/shard-replica.ts";
 import {

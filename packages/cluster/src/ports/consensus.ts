@@ -4,7 +4,16 @@
  * `@khonsu/paxos`; a log on a single disk works as well. The safety of transactions depends on the guarantees
  * that the methods describe.
  */
-import type { ReplicaIdentity } from "../directory/state.ts";
+
+/**
+ * Identifies a replica permanently. A replica that has left its group never returns; its node gets a new
+ * incarnation.
+ */
+export interface ReplicaIdentity {
+  readonly node: number;
+  /** Starts at 1. */
+  readonly incarnation: number;
+}
 
 /**
  * The state machine that the log feeds. Its methods are synchronous, except for `prepare` and `restoreFrom`.

@@ -3,13 +3,11 @@
  *
  * - `consensus.ts`: the replicated log of a shard. `apps/node` implements it with `@khonsu/paxos`.
  * - `transport.ts`: requests from node to node.
- * - `placement.ts`: which shard owns a key, and which nodes host a shard.
  * - `shard-access.ts`: the operations that a session needs from the cluster, on a node or at a remote client.
- * - `messages.ts`: the requests to a shard and its responses.
+ * - `messages.ts`: the requests to a shard and its responses, with `advisory-lock-request.ts` and
+ *   `claim-request.ts`.
  */
 
-export type { KeyLayout, KeyMigration, RemovedShard, Span } from "../placement/key-layout.ts";
-export type { KeyPlacement, KeyTable, Placement } from "../placement/placement.ts";
 export type {
   Consensus,
   ConsensusStatus,
@@ -17,6 +15,7 @@ export type {
   GroupMembership,
   LogApplication,
   OpenConsensus,
+  ReplicaIdentity,
   ReplicaStart,
   StartMode,
 } from "./consensus.ts";

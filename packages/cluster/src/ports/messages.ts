@@ -1,8 +1,6 @@
 /** The requests to a shard's replica, and its responses. Every request may be resent. */
 import type { Request, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import type { AdvisoryLockRequest } from "../replica/locks/advisory-locks.ts";
-import type { MemoryEstimate } from "../replica/memory-estimate.ts";
 import type { ChangesResult } from "../shard/changes.ts";
 import type { MigrationCommand } from "../shard/command.ts";
 import type { ReadRequest, ReadResult } from "../shard/read.ts";
@@ -12,6 +10,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
+import type { AdvisoryLockRequest } from "./advisory-lock-request.ts";
 import type { ClaimRequest } from "./claim-request.ts";
 
 export type CommitRequest = Request<ShardTransaction, Commitment, Refusal>;
@@ -33,6 +32,16 @@ export type ReadTime =
  * none.
  */
 export type ShardEpoch = number | undefined;
+
+/** The additional memory that a replica needs while it applies an entry, in bytes. */
+export interface MemoryEstimate {
+  /** In the JavaScript heap. */
+  readonly heapBytes: number;
+  /** In typed arrays, without the entry itself. */
+  readonly bufferBytes: number;
+  /** Whether the memory stays in use afterwards, like added data. */
+  readonly isRetained?: boolean;
+}
 
 /** TX-47: asks for the facts that a rescue needs. */
 export interface RescueRequest {

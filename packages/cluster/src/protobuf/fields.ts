@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes whole messages, and has the functions that the codecs in `gen/` call.
+ * Encodes and decodes whole messages, and has the functions that the codecs in each `gen/` call.
  * tools/codec-generator generates those from `proto/khonsu`. They reject all that they do not know (WIRE-11).
  */
 

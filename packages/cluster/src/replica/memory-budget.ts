@@ -1,4 +1,4 @@
-import type { MemoryEstimate } from "./memory-estimate.ts";
+import type { MemoryEstimate } from "../ports/messages.ts";
 
 /** The memory that the entries of all shards of a node need between their proposal and their application. */
 export class MemoryBudget {

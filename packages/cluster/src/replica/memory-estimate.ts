@@ -21,6 +21,7 @@ import {
   nullRowBytes,
   rowCount,
 } from "@khonsu/core/values";
+import type { MemoryEstimate } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
 import { RowError } from "../shard/row-error.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
@@ -35,16 +36,6 @@ import { mapPayloads } from "../shard/uploads/payloads.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import { keyedStepOf, lookupKeyOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
-
-/** The additional memory that a replica needs while it applies an entry, in bytes. */
-export interface MemoryEstimate {
-  /** In the JavaScript heap. */
-  readonly heapBytes: number;
-  /** In typed arrays, without the entry itself. */
-  readonly bufferBytes: number;
-  /** Whether the memory stays in use afterwards, like added data. */
-  readonly isRetained?: boolean;
-}
 
 type Shard = Pick<ShardLog, "builds" | "machine">;
 

@@ -8,6 +8,7 @@ import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import type { AdvisoryLockRequest } from "../ports/advisory-lock-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, LockResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
@@ -33,7 +34,7 @@ import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
-import { type AdvisoryLockRequest, AdvisoryLocks } from "./locks/advisory-locks.ts";
+import { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { TakenDigest } from "./received-digest.ts";
 import type { ShardLog } from "./shard-log.ts";

@@ -3,8 +3,8 @@
  * Each round trip of a lock's holder delays all transactions that wait for the lock.
  */
 import { isSameKeyName } from "@khonsu/core/tables";
+import { type AdvisoryLockRequest, LOCK_SHARD } from "../ports/advisory-lock-request.ts";
 import type { LockResponse } from "../ports/messages.ts";
-import { type AdvisoryLockRequest, LOCK_SHARD } from "../replica/locks/advisory-locks.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import { LOCK_READS_VERSION, type RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";

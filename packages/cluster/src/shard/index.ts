@@ -7,7 +7,6 @@
  * the applied state.
  */
 
-export { stateHash } from "../wire/state-hash.ts";
 export type { HomeResponse } from "./blockers.ts";
 export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";

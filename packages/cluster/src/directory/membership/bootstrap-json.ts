@@ -3,7 +3,9 @@
  * integer is a string and a field with its default value is omitted. A bootstrap state has only active
  * members, and no moves, key migrations or growth policy.
  */
-import { byNumber, type DirectoryState, type Member, type ReplicaIdentity } from "../state.ts";
+
+import type { ReplicaIdentity } from "../../ports/consensus.ts";
+import { byNumber, type DirectoryState, type Member } from "../state.ts";
 
 const ACTIVE = "MEMBER_STATE_ACTIVE";
 

@@ -1,6 +1,7 @@
+import type { ReplicaIdentity } from "../../ports/consensus.ts";
 import type { MemberContext } from "../directory.ts";
 import { ensureKnown } from "../known-commands.ts";
-import { type ReplicaIdentity, sameReplica } from "../state.ts";
+import { sameReplica } from "../state.ts";
 import { GroupAccess } from "./group-access.ts";
 import { nextStep } from "./next-step.ts";
 

@@ -3,6 +3,7 @@
  * time, and has a majority of intact replicas at each step (PL-5, PL-7).
  */
 import { violated } from "../../errors.ts";
+import type { ReplicaIdentity } from "../../ports/consensus.ts";
 import { type Change, Refused } from "../change.ts";
 import {
   afterMove,
@@ -12,7 +13,6 @@ import {
   hasIntactMajority,
   hasReplica,
   isViable,
-  type ReplicaIdentity,
   replicasIn,
   sameMove,
   sameReplica,

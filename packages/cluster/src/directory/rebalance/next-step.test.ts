@@ -3,8 +3,9 @@
  * tries all states of a small group.
  */
 import { describe, expect, test } from "vitest";
+import type { ReplicaIdentity } from "../../ports/consensus.ts";
 import type { GroupView } from "../request.ts";
-import { afterMove, type GroupRecord, type ReplicaIdentity, sameReplica } from "../state.ts";
+import { afterMove, type GroupRecord, sameReplica } from "../state.ts";
 import { type MoveStep, missingMembers, nextStep, strayMembers } from "./next-step.ts";
 
 const replica = (node: number, incarnation = 1): ReplicaIdentity => ({ node, incarnation });

@@ -3,8 +3,10 @@
  * can therefore continue a move at any step (PL-6). The new replica joins as a learner and is promoted once
  * it has caught up. The old replica transfers leadership and is removed. Then the directory records the move.
  */
+
+import type { ReplicaIdentity } from "../../ports/consensus.ts";
 import type { GroupChange, GroupView } from "../request.ts";
-import { type GroupRecord, hasReplica, type ReplicaIdentity, replicasIn, sameReplica } from "../state.ts";
+import { type GroupRecord, hasReplica, replicasIn, sameReplica } from "../state.ts";
 
 export type MoveStep =
   | { readonly kind: "changeGroup"; readonly change: GroupChange }

@@ -6,6 +6,7 @@
 import type { Runtime } from "@khonsu/core";
 import type { CallNode, Directory } from "../../directory/directory.ts";
 import { keysOf, migrationsOf } from "../../directory/migration-changes.ts";
+import type { NodeUsage, ReplicaUsage } from "../../directory/request.ts";
 import { activeMembers, type DirectoryState } from "../../directory/state.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import { COOLDOWN_MS_DEFAULT, SHARD_BYTES_DEFAULT } from "../../placement/cluster-layout.ts";
@@ -16,7 +17,7 @@ import { inSlices } from "../../time/slices.ts";
 import type { ShardChange } from "../plan-migration.ts";
 import { busyCut, splitPoint } from "./split-point.ts";
 import { mayTrigger, type Situation, type Trigger, triggersOf } from "./triggers.ts";
-import { type NodeUsage, type ReplicaUsage, UsageMeter, type UsageMeterOptions } from "./usage.ts";
+import { UsageMeter, type UsageMeterOptions } from "./usage.ts";
 
 export interface GrowthOptions extends UsageMeterOptions {
   readonly self: number;

@@ -6,4 +6,3 @@
  * keys.
  */
 export type { GrowthReport, PlannedAction } from "./growth.ts";
-export type { NodeUsage, ReplicaUsage } from "./usage.ts";

@@ -6,9 +6,9 @@
 import { applyCommand } from "../../directory/apply.ts";
 import { migrationsOf } from "../../directory/migration-changes.ts";
 import { targetNodes } from "../../directory/rebalance/target.ts";
+import type { NodeUsage, ReplicaUsage } from "../../directory/request.ts";
 import { activeMembers, type DirectoryState } from "../../directory/state.ts";
 import { planMigration } from "../plan-migration.ts";
-import type { NodeUsage, ReplicaUsage } from "./usage.ts";
 
 export interface Situation {
   /** No key migration is in progress in this state. */

@@ -1,22 +1,8 @@
 /** Measures the size and CPU usage of a node's replicas. */
 import type { Runtime } from "@khonsu/core";
+import type { NodeUsage } from "../../directory/request.ts";
 import type { ClusterNode } from "../../node/cluster-node.ts";
 import type { SampledRequest } from "../../replica/load-sampler.ts";
-
-export interface NodeUsage {
-  /** The fraction of one CPU that the node has used recently. */
-  readonly load: number;
-  readonly replicas: readonly ReplicaUsage[];
-}
-
-export interface ReplicaUsage {
-  readonly shard: number;
-  readonly isLeader: boolean;
-  /** The bytes of the newest values. */
-  readonly bytes: number;
-  /** The part of the node's load that is due to this replica, by its share of the requests. */
-  readonly load: number;
-}
 
 export interface UsageMeterOptions {
   readonly node: Pick<ClusterNode, "replicas">;

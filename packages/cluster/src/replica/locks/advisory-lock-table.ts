@@ -3,13 +3,7 @@
  * without a lock that is about to commit such a key would conflict with the waiting ones, so it requests a
  * lock first.
  */
-/** The keys that a transaction touches. */
-export interface Footprint {
-  /** Keys that it writes. */
-  readonly written: readonly string[];
-  /** Keys that it only reads. */
-  readonly read: readonly string[];
-}
+import type { Footprint } from "../../ports/advisory-lock-request.ts";
 
 /** @internal */
 export class AdvisoryLockTable {

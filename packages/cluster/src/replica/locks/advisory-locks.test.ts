@@ -3,7 +3,8 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
-import { type AdvisoryLockLimits, type AdvisoryLockRequest, AdvisoryLocks } from "./advisory-locks.ts";
+import type { AdvisoryLockRequest } from "../../ports/advisory-lock-request.ts";
+import { type AdvisoryLockLimits, AdvisoryLocks } from "./advisory-locks.ts";
 
 const LIMITS: AdvisoryLockLimits = { leaseMs: 50, waitMs: 200, overtakenMs: 100, requestsMax: 8 };
 

@@ -18,25 +18,9 @@
  *   queue is full.
  */
 import type { Runtime } from "@khonsu/core";
-import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { RowsRead } from "../../shard/transaction.ts";
+import type { AdvisoryLockRequest, Footprint } from "../../ports/advisory-lock-request.ts";
 import { Deadlines } from "../../time/deadlines.ts";
-import { AdvisoryLockTable, type Footprint } from "./advisory-lock-table.ts";
-
-export interface AdvisoryLockRequest extends Footprint {
-  /** A random number that identifies the lock. */
-  readonly token: number;
-  /** When the transaction first met a conflict. A smaller value means an older transaction. */
-  readonly since: CommitTimestamp;
-  /** TX-57: rows to return with the lock, and the shard epoch in the client's map. */
-  readonly prefetch?: { readonly rows: readonly RowsRead[]; readonly epoch?: number | undefined } | undefined;
-}
-
-/** The leader of this shard grants the advisory locks for the keys of all shards. */
-export const LOCK_SHARD = 0;
-
-/** The maximum number of keys in one request. @internal */
-export const ADVISORY_LOCK_KEYS_MAX = 64;
+import { AdvisoryLockTable } from "./advisory-lock-table.ts";
 
 /** @internal */
 export interface AdvisoryLockLimits {

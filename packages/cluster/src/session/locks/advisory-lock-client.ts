@@ -6,14 +6,14 @@
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import type { LockResponse } from "../../ports/messages.ts";
-import type { Footprint } from "../../replica/locks/advisory-lock-table.ts";
+import type { Footprint } from "../../ports/advisory-lock-request.ts";
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type AdvisoryLockRequest,
-  DEFAULT_LOCK_LIMITS,
   LOCK_SHARD,
-} from "../../replica/locks/advisory-locks.ts";
+} from "../../ports/advisory-lock-request.ts";
+import type { LockResponse } from "../../ports/messages.ts";
+import { DEFAULT_LOCK_LIMITS } from "../../replica/locks/advisory-locks.ts";
 import type { SessionHost } from "../session-host.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */

@@ -2,8 +2,9 @@
 
 import { KEY_LENGTH_MAX } from "@khonsu/core";
 import type { KeyValue } from "@khonsu/core/values";
-import type { AdvisoryLockTable, Footprint } from "../../replica/locks/advisory-lock-table.ts";
-import { ADVISORY_LOCK_KEYS_MAX } from "../../replica/locks/advisory-locks.ts";
+import type { Footprint } from "../../ports/advisory-lock-request.ts";
+import { ADVISORY_LOCK_KEYS_MAX } from "../../ports/advisory-lock-request.ts";
+import type { AdvisoryLockTable } from "../../replica/locks/advisory-lock-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { onlyRowsOf, type WriteIntent } from "../write-intent.ts";
 
