@@ -3,7 +3,7 @@ import { optional, rowType } from "@khonsu/core";
 import { defineOf, encodeTableChange, type TableChange } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { LATEST_VERSION, TABLES_VERSION } from "../src/shard/transaction.ts";
+import { LATEST_VERSION, TABLES_VERSION } from "../src/shard/feature-versions.ts";
 import { merge, restored, TableLog } from "./table-log.ts";
 
 const BROKEN = "x\ud83d";

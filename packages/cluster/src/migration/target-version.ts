@@ -1,7 +1,7 @@
 /** Raises the target shard of a key migration to the feature version that the keys need (TX-38). */
 import type { ShardRequest } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/transaction.ts";
+import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/feature-versions.ts";
 
 export class TargetVersion {
   readonly #shards: Pick<ShardAccess, "ask">;

@@ -27,7 +27,8 @@ import {
 } from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { changesDefinition, LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
+import { changesDefinition } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat } from "../time/pause.ts";
 import { responseOfRemovedShard } from "./removed-shard.ts";

@@ -2,8 +2,9 @@
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { change, cities, merge, TableLog, writeOf } from "../../test/table-log.ts";
+import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
-import { type KeyOperation, LATEST_VERSION } from "../shard/transaction.ts";
+import type { KeyOperation } from "../shard/transaction.ts";
 import type { Certification } from "./certifications.ts";
 import { Claims } from "./claims.ts";
 

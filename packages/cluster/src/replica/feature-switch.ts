@@ -4,7 +4,8 @@
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
-import { LATEST_VERSION, mergesRows, requiredVersion, type ShardTransaction } from "../shard/transaction.ts";
+import { LATEST_VERSION } from "../shard/feature-versions.ts";
+import { mergesRows, requiredVersion, type ShardTransaction } from "../shard/transaction.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
 

@@ -14,11 +14,11 @@ import {
 } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { Command } from "../shard/command.ts";
+import { BUILDS_VERSION } from "../shard/feature-versions.ts";
 import { readFootprint } from "../shard/footprint.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
 import {
-  BUILDS_VERSION,
   changesDefinition,
   type MergeStep,
   type ShardTransaction,

@@ -4,7 +4,7 @@ import { defineOf, encodeTableChange } from "@khonsu/core/tables";
 import { Field, Int32, List, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { change, merge, put, range, TableLog, writeOf } from "../../test/table-log.ts";
-import { LATEST_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import { estimateMemory } from "./memory-estimate.ts";
 
 const [LARGE, SMALL] = [range(0, 10), range(10, 20)];

@@ -13,6 +13,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, LockResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
+import { ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   mayBeLate,
   newestIdentities,
@@ -25,7 +26,7 @@ import {
 import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import type { FoundCells } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
-import { ROWS_VERSION, requiredVersion } from "../shard/transaction.ts";
+import { requiredVersion } from "../shard/transaction.ts";
 import { validate } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";

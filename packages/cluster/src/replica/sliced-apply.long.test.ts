@@ -21,9 +21,10 @@ import {
 } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
+import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import { readAt } from "../shard/read.ts";
 import { summaryOf } from "../shard/tables/table-summary.ts";
-import { type KeyOperation, LATEST_VERSION, type RowsRead } from "../shard/transaction.ts";
+import type { KeyOperation, RowsRead } from "../shard/transaction.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { ShardLog } from "./shard-log.ts";

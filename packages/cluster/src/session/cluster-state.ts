@@ -17,17 +17,16 @@ import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse } from "../ports/messages.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
-import type { ReadEntry, ReadRequest } from "../shard/read.ts";
-import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
 import {
   OMITTED_VALUES_VERSION,
-  type PointRead,
   RECORDS_VERSION,
   ROWS_VERSION,
-  type RowsRead,
   SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
-} from "../shard/transaction.ts";
+} from "../shard/feature-versions.ts";
+import type { ReadEntry, ReadRequest } from "../shard/read.ts";
+import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
+import type { PointRead, RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";

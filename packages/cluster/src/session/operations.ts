@@ -4,17 +4,19 @@ import type { ConflictResolution } from "@khonsu/core";
 import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
 import { checkRows, decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
-import type { RowsOperation } from "../shard/row-conflicts.ts";
 import {
-  type Baseline,
-  type KeyOperation,
   MIXED_ROWS_VERSION,
-  type NamedResolution,
   RECORDS_VERSION,
-  type RowsStep,
-  type MergeStep as SentStep,
   SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
+} from "../shard/feature-versions.ts";
+import type { RowsOperation } from "../shard/row-conflicts.ts";
+import type {
+  Baseline,
+  KeyOperation,
+  NamedResolution,
+  RowsStep,
+  MergeStep as SentStep,
 } from "../shard/transaction.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 

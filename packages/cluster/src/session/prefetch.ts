@@ -5,8 +5,9 @@
 import { isSameKeyName } from "@khonsu/core/tables";
 import { type AdvisoryLockRequest, LOCK_SHARD } from "../ports/advisory-lock-request.ts";
 import type { LockResponse } from "../ports/messages.ts";
+import { LOCK_READS_VERSION } from "../shard/feature-versions.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
-import { LOCK_READS_VERSION, type RowsRead } from "../shard/transaction.ts";
+import type { RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
 import type { SeenKey } from "./read-log.ts";
 import { reportedVersion } from "./reported-versions.ts";

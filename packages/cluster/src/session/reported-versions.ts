@@ -7,7 +7,7 @@ import { memoize } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
+import { LATEST_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
 import { within } from "../time/pause.ts";
 
 /** How long a client caches that a shard's version is older than the latest, in milliseconds. */

@@ -3,14 +3,12 @@ import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
+import { MIXED_ROWS_VERSION, OWN_KEY_VERSION, TABLES_VERSION } from "../shard/feature-versions.ts";
 import {
   type Baseline,
   byCodeUnits,
   type KeyOperation,
-  MIXED_ROWS_VERSION,
-  OWN_KEY_VERSION,
   type ShardTransaction,
-  TABLES_VERSION,
   type Write,
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";

@@ -12,6 +12,7 @@ import { decideConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { finish, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../protobuf/codec.ts";
+import { TABLES_VERSION, WIDENING_VERSION } from "./feature-versions.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
@@ -29,13 +30,7 @@ import {
   type WriteMode,
   withRows,
 } from "./tables/table-writes.ts";
-import {
-  type ChangeMode,
-  type ShardTransaction,
-  TABLES_VERSION,
-  WIDENING_VERSION,
-  type Write,
-} from "./transaction.ts";
+import type { ChangeMode, ShardTransaction, Write } from "./transaction.ts";
 import { ShardValue } from "./values/shard-value.ts";
 import type { Versions } from "./versions.ts";
 

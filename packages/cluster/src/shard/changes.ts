@@ -5,11 +5,12 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
+import { TABLES_VERSION } from "./feature-versions.ts";
 import { forEarlierClient } from "./legacy/earlier-watches.ts";
 import type { EpochRefusal } from "./read.ts";
 import { inArrow, type RowsChange } from "./rows-change.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
-import { byCodeUnits, TABLES_VERSION } from "./transaction.ts";
+import { byCodeUnits } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { readTableChunk } from "./values/table-chunks.ts";
 import { previousOf } from "./values/table-version.ts";

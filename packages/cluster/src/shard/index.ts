@@ -11,6 +11,12 @@ export type { HomeResponse } from "./blockers.ts";
 export type { Certified, Install } from "./certify.ts";
 export type { Command, ShardRecord } from "./command.ts";
 export {
+  LATEST_VERSION,
+  MERGE_VERSION,
+  ROWS_VERSION,
+  WIDENING_VERSION,
+} from "./feature-versions.ts";
+export {
   newestIdentities,
   type RangeRequest,
   type RangeResult,
@@ -40,19 +46,15 @@ export {
   type Commitment,
   changesDefinition,
   type KeyOperation,
-  LATEST_VERSION,
-  MERGE_VERSION,
   type MergeBy,
   type MergeStep,
   mergeCommitments,
   type NamedResolution,
   type PointRead,
-  ROWS_VERSION,
   type RowsRead,
   type RowsStep,
   type ShardTransaction,
   type VersionIdentity,
-  WIDENING_VERSION,
   type Write,
 } from "./transaction.ts";
 export { uploadApplyMs } from "./uploads/payloads.ts";

@@ -15,15 +15,10 @@ import { changedRows, WatchedTables } from "../session/watch/watched-tables.ts";
 import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { changesAfter } from "./changes.ts";
+import { RECORDS_VERSION, ROWS_VERSION, SHORT_SCHEMA_VERSION } from "./feature-versions.ts";
 import { readAt, readCellsAt } from "./read.ts";
 import { ShardStateMachine } from "./state-machine.ts";
-import {
-  type KeyOperation,
-  RECORDS_VERSION,
-  ROWS_VERSION,
-  requiredVersion,
-  SHORT_SCHEMA_VERSION,
-} from "./transaction.ts";
+import { type KeyOperation, requiredVersion } from "./transaction.ts";
 import { ShardValue } from "./values/shard-value.ts";
 
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };

@@ -7,9 +7,10 @@ import { TableGenerator, TYPE_CASES } from "../../../testkit/src/values/index.ts
 import { byRow, type Logins, logins, loginsIn } from "../../test/logins.ts";
 import { cities, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
 import { stateHash } from "../wire/state-hash.ts";
+import { APPENDED_KEYS_VERSION, TABLES_VERSION } from "./feature-versions.ts";
 import { keptSteps } from "./row-conflicts.ts";
 import { changedRows } from "./rows-change.ts";
-import { APPENDED_KEYS_VERSION, type KeyOperation, TABLES_VERSION } from "./transaction.ts";
+import type { KeyOperation } from "./transaction.ts";
 
 const MINE = byRow({ b: 9, c: 9 }, "ignore");
 const keyed = byRow({ a: 0 });

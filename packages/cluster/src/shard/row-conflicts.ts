@@ -14,19 +14,13 @@ import {
   type KeyValue,
   toBatch,
 } from "@khonsu/core/values";
+import { APPENDED_KEYS_VERSION } from "./feature-versions.ts";
 import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";
 import { wrapRowErrors } from "./row-error.ts";
 import { changedRows, keysOfChange, listOf, type RowsChange } from "./rows-change.ts";
 import { isRangeOutdated } from "./tables/table-queries.ts";
-import {
-  APPENDED_KEYS_VERSION,
-  type KeyOperation,
-  type RowsRead,
-  type RowsStep,
-  type ShardTransaction,
-  type VersionIdentity,
-} from "./transaction.ts";
+import type { KeyOperation, RowsRead, RowsStep, ShardTransaction, VersionIdentity } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { readTableChunk } from "./values/table-chunks.ts";
 import {

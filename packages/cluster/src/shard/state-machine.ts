@@ -32,6 +32,12 @@ import {
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
+import {
+  HELD_ROWS_VERSION,
+  LATEST_VERSION,
+  MERGE_VERSION,
+  SHORT_SCHEMA_VERSION,
+} from "./feature-versions.ts";
 import { estimatedFootprint, footprintOf } from "./footprint.ts";
 import { withoutRecords } from "./legacy/without-records.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
@@ -44,15 +50,7 @@ import { Fragments } from "./tables/fragments.ts";
 import { rebuildingIndexes } from "./tables/index-rebuild.ts";
 import { changesManyRows } from "./tables/precomputed.ts";
 import { precomputingRows } from "./tables/table-writes.ts";
-import {
-  type Commitment,
-  HELD_ROWS_VERSION,
-  LATEST_VERSION,
-  MERGE_VERSION,
-  mergeCommitments,
-  SHORT_SCHEMA_VERSION,
-  type ShardTransaction,
-} from "./transaction.ts";
+import { type Commitment, mergeCommitments, type ShardTransaction } from "./transaction.ts";
 import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { type RestoredVersion, Versions } from "./versions.ts";

@@ -17,11 +17,12 @@ import {
 import { violated } from "../errors.ts";
 import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
+import { LATEST_VERSION } from "./feature-versions.ts";
 import { RecentChanges, type RecentCommits } from "./recent-changes.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { Ownership, ShardOwnership } from "./shard-migration.ts";
 import { Superseded } from "./superseded.ts";
-import { type ChangeMode, LATEST_VERSION, type VersionIdentity } from "./transaction.ts";
+import type { ChangeMode, VersionIdentity } from "./transaction.ts";
 import { ShardValue } from "./values/shard-value.ts";
 import {
   commitAt,

@@ -8,13 +8,13 @@ import { formatTransactionId } from "@khonsu/2pc";
 import { encode } from "../protobuf/fields.ts";
 import { toFrames } from "../protobuf/frames.ts";
 import { WireWriter } from "../protobuf/wire-writer.ts";
+import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
 import type {
   CheckpointEntry,
   ResolvedConflicts,
   ShardCapture,
   ShardCheckpoint,
 } from "../shard/state-machine.ts";
-import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/transaction.ts";
 import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
 import { CheckpointRecord, OutcomeEntry } from "./gen/checkpoint.ts";
 

@@ -4,14 +4,10 @@ import { ClusterError } from "../errors.ts";
 import { ByteQueue } from "../protobuf/byte-queue.ts";
 import { decode } from "../protobuf/fields.ts";
 import { FrameReader } from "../protobuf/frames.ts";
+import { HELD_ROWS_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { CheckpointEntry, ResolvedConflicts, ShardCheckpoint } from "../shard/state-machine.ts";
-import {
-  type Commitment,
-  HELD_ROWS_VERSION,
-  MERGE_VERSION,
-  type ShardTransaction,
-} from "../shard/transaction.ts";
+import type { Commitment, ShardTransaction } from "../shard/transaction.ts";
 import type { UploadPiece } from "../shard/uploads/uploads.ts";
 import { ShardValue } from "../shard/values/shard-value.ts";
 import {

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { reportedVersion } from "../../src/session/reported-versions.ts";
-import { MIXED_ROWS_VERSION } from "../../src/shard/transaction.ts";
+import { MIXED_ROWS_VERSION } from "../../src/shard/feature-versions.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
 /** A key that the first split of a single shard moves. */

@@ -6,7 +6,7 @@ import { Int32 } from "apache-arrow";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
-import { LATEST_VERSION, TABLES_VERSION } from "../../src/shard/transaction.ts";
+import { LATEST_VERSION, TABLES_VERSION } from "../../src/shard/feature-versions.ts";
 
 type Store = ClusterSession;
 type Call = (tx: ClusterTransaction) => unknown;

@@ -7,7 +7,7 @@ import { varintSize } from "@khonsu/core/internal";
 import type { Consensus } from "../../ports/consensus.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
-import { UPLOADS_VERSION } from "../../shard/transaction.ts";
+import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
 import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
 import type { ShardLog } from "../shard-log.ts";

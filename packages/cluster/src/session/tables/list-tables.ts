@@ -11,9 +11,10 @@ import {
 } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
 import { chunksOf, decodeBatches, type StoredValue } from "@khonsu/core/values";
+import { TABLES_VERSION } from "../../shard/feature-versions.ts";
 import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
-import { byCodeUnits, TABLES_VERSION } from "../../shard/transaction.ts";
+import { byCodeUnits } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { holds, type Part, partsOf } from "../parts.ts";

@@ -9,7 +9,7 @@ import {
 } from "@khonsu/core/tables";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
-import { NULLABILITY_VERSION } from "../../shard/transaction.ts";
+import { NULLABILITY_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { applyIntent, type Intent, mergeOf, replacesValue, rowStepOf } from "../write-intent.ts";
 import { emptyTableOf, ownHead, ownIntent } from "./own-head.ts";

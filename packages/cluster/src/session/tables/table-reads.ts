@@ -20,10 +20,11 @@ import {
 } from "@khonsu/core/tables";
 import { type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
+import { TABLES_VERSION } from "../../shard/feature-versions.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
-import { type RowsRead, TABLES_VERSION, type VersionIdentity } from "../../shard/transaction.ts";
+import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
 import type { WriteIntent } from "../write-intent.ts";

@@ -3,7 +3,7 @@ import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
-import { UPLOADS_VERSION } from "../../shard/transaction.ts";
+import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import { versionOfOwner } from "../reported-versions.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 

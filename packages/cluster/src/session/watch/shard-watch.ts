@@ -9,7 +9,7 @@ import { ClusterError } from "../../errors.ts";
 import { WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
-import { ROWS_VERSION, TABLES_VERSION } from "../../shard/transaction.ts";
+import { ROWS_VERSION, TABLES_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
 import { versionOfShard } from "../reported-versions.ts";
 import { advanced, type Cursor } from "./watch-position.ts";

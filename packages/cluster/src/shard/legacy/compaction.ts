@@ -6,8 +6,8 @@
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { encodeBatches, gatherRows, withUsedValues } from "@khonsu/core/values";
+import { WIDENING_VERSION } from "../feature-versions.ts";
 import { partsBySize, type TablePart } from "../tables/table-parts.ts";
-import { WIDENING_VERSION } from "../transaction.ts";
 import type { ChunkList } from "../values/chunk-list.ts";
 import { readTableChunk } from "../values/table-chunks.ts";
 

@@ -12,9 +12,10 @@ import {
   toBatch,
   xxHash32,
 } from "@khonsu/core/values";
+import { WIDENING_VERSION } from "../feature-versions.ts";
 import { wrapRowErrors } from "../row-error.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";
-import { type ChangeMode, WIDENING_VERSION } from "../transaction.ts";
+import type { ChangeMode } from "../transaction.ts";
 import type { ChunkList } from "../values/chunk-list.ts";
 import { withChanges, withChunk } from "../values/decode-chunks.ts";
 import { readTableChunk, tableChunk } from "../values/table-chunks.ts";

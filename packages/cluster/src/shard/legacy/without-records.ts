@@ -5,7 +5,8 @@
  */
 
 import { RowList } from "@khonsu/core/tables";
-import { hasRows, RECORDS_VERSION, type ShardTransaction } from "../transaction.ts";
+import { RECORDS_VERSION } from "../feature-versions.ts";
+import { hasRows, type ShardTransaction } from "../transaction.ts";
 import { mapPayloads } from "../uploads/payloads.ts";
 
 const NO_STREAM = new Uint8Array(0);

@@ -22,15 +22,9 @@ import { expect, test } from "vitest";
 import { change, merge, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
+import { LATEST_VERSION, NULLABILITY_VERSION, TABLES_VERSION } from "../feature-versions.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import {
-  type KeyOperation,
-  LATEST_VERSION,
-  NULLABILITY_VERSION,
-  requiredVersion,
-  type ShardTransaction,
-  TABLES_VERSION,
-} from "../transaction.ts";
+import { type KeyOperation, requiredVersion, type ShardTransaction } from "../transaction.ts";
 import { runTableQuery } from "./table-queries.ts";
 
 const CITY = new Dictionary(new Utf8(), new Int8(), 0);

@@ -9,9 +9,10 @@ import { expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCheckpoint } from "../../wire/checkpoint-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
+import { MIXED_ROWS_VERSION } from "../feature-versions.ts";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { type MergeStep, MIXED_ROWS_VERSION, requiredVersion } from "../transaction.ts";
+import { type MergeStep, requiredVersion } from "../transaction.ts";
 
 const COLUMNS = { id: new Int32(), code: new Int32() };
 const Item = rowType(COLUMNS, { key: "id" });

@@ -7,14 +7,8 @@ import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
 import { change, cities, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
-import {
-  type KeyOperation,
-  LATEST_VERSION,
-  OWN_KEY_VERSION,
-  requiredVersion,
-  type ShardTransaction,
-  TABLES_VERSION,
-} from "../transaction.ts";
+import { LATEST_VERSION, OWN_KEY_VERSION, TABLES_VERSION } from "../feature-versions.ts";
+import { type KeyOperation, requiredVersion, type ShardTransaction } from "../transaction.ts";
 
 const byDefault = (rows: Logins): KeyOperation => ({ ...byRow(rows, "fail", "id"), isDefaultKey: true });
 const mergedByDefault = (rows: Logins): KeyOperation => ({

@@ -4,7 +4,7 @@ import { encodeQuery, encodeTableChange } from "@khonsu/core/tables";
 import { Int32, Table, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { change, range, restored, TableLog } from "../../../test/table-log.ts";
-import { LATEST_VERSION } from "../transaction.ts";
+import { LATEST_VERSION } from "../feature-versions.ts";
 import { isRangeOutdated } from "./table-queries.ts";
 
 const seats = (ids: readonly number[], seat: number) =>

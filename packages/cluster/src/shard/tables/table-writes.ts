@@ -33,20 +33,12 @@ import {
   xxHash32,
 } from "@khonsu/core/values";
 import { append, NO_ITEMS } from "../../protobuf/codec.ts";
+import { MARKED_NAMES_VERSION, TABLES_VERSION } from "../feature-versions.ts";
 import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";
 import { wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { changedRows, decodeRows, listOf, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
-import {
-  type ChangeMode,
-  type KeyOperation,
-  MARKED_NAMES_VERSION,
-  type MergeBy,
-  type MergeStep,
-  type RowsStep,
-  TABLES_VERSION,
-  type Write,
-} from "../transaction.ts";
+import type { ChangeMode, KeyOperation, MergeBy, MergeStep, RowsStep, Write } from "../transaction.ts";
 import { indexingKeys } from "../values/decode-chunks.ts";
 import { ShardValue } from "../values/shard-value.ts";
 import { changingDefinition, precomputed, precomputing } from "./precomputed.ts";

@@ -27,8 +27,8 @@ import {
 } from "../../../test/table-log.ts";
 import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
+import { LATEST_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../feature-versions.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { LATEST_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../transaction.ts";
 
 const indicesOf = ({ schema }: RecordBatch): string => String(schema.fields[1]!.type.indices);
 

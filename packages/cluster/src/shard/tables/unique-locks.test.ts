@@ -4,7 +4,8 @@ import { encodeBatches } from "@khonsu/core/values";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
-import { type KeyOperation, LATEST_VERSION, type ShardTransaction } from "../transaction.ts";
+import { LATEST_VERSION } from "../feature-versions.ts";
+import type { KeyOperation, ShardTransaction } from "../transaction.ts";
 
 /** Rows of integers, in columns that are not nullable. */
 function rows(columns: Record<string, number[]>): RecordBatch {

@@ -17,8 +17,8 @@ import { decodeCheckpoint, encodeCheckpoint } from "../../wire/checkpoint-codec.
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";
+import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "../feature-versions.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { HELD_ROWS_VERSION, NULLABILITY_VERSION } from "../transaction.ts";
 import { ShardValue } from "./shard-value.ts";
 
 const DECLARE = {

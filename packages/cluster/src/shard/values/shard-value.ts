@@ -31,18 +31,13 @@ import {
   toBatch,
 } from "@khonsu/core/values";
 import { violated } from "../../errors.ts";
+import { HELD_ROWS_VERSION, LATEST_VERSION, ROWS_VERSION } from "../feature-versions.ts";
 import { ReleasedValues } from "../legacy/released-values.ts";
 import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";
 import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from "../rows-change.ts";
 import { encodeFound } from "../tables/found-rows.ts";
 import { precomputed } from "../tables/precomputed.ts";
-import {
-  type ChangeMode,
-  HELD_ROWS_VERSION,
-  LATEST_VERSION,
-  type MergeBy,
-  ROWS_VERSION,
-} from "../transaction.ts";
+import type { ChangeMode, MergeBy } from "../transaction.ts";
 import { ChunkList } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
 import type { PackedBytes } from "./shared-bytes.ts";

@@ -17,9 +17,10 @@ import { toPieces } from "../../migration/pieces.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";
+import { HELD_ROWS_VERSION } from "../feature-versions.ts";
 import { readAt } from "../read.ts";
 import { ShardStateMachine } from "../state-machine.ts";
-import { HELD_ROWS_VERSION, type KeyOperation, type RowsRead, type RowsStep } from "../transaction.ts";
+import type { KeyOperation, RowsRead, RowsStep } from "../transaction.ts";
 import { ShardValue } from "./shard-value.ts";
 
 const EVERYTHING = { low: "", high: undefined, isHighIncluded: false };

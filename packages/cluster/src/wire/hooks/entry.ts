@@ -2,7 +2,7 @@
 
 import { malformed, NO_ITEMS } from "../../protobuf/fields.ts";
 import type { Command } from "../../shard/command.ts";
-import { ROWS_VERSION } from "../../shard/transaction.ts";
+import { ROWS_VERSION } from "../../shard/feature-versions.ts";
 
 type Kind<K extends Command["kind"]> = Extract<Command, { kind: K }>;
 

@@ -6,14 +6,13 @@ import { ClusterError } from "../../errors.ts";
 import { checkErrorCode, type Mutable, malformed, NO_ITEMS, writeText } from "../../protobuf/fields.ts";
 import type { WireReader } from "../../protobuf/wire-reader.ts";
 import type { WireWriter } from "../../protobuf/wire-writer.ts";
+import { MERGE_VERSION, TABLES_VERSION } from "../../shard/feature-versions.ts";
 import type { Refusal } from "../../shard/refusal.ts";
 import {
   type Baseline,
-  MERGE_VERSION,
   type RowsRead,
   type RowsStep,
   type ShardTransaction,
-  TABLES_VERSION,
   versionOf,
   type Write,
 } from "../../shard/transaction.ts";

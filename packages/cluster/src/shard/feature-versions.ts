@@ -1,0 +1,73 @@
+/**
+ * The feature versions. A shard applies its log by the rules of its version, which only an entry of that log
+ * raises. Replicas of different releases therefore reach the same verdicts, and old entries keep their
+ * meaning.
+ *
+ * Each feature has a constant, so that a comparison says what it is for. Features that were introduced
+ * together share a number. A number never changes its meaning, and a release adds at most one.
+ */
+
+/**
+ * The first feature version, which defines how rows are merged. A shard that does not know the version of an
+ * entry stops.
+ * @internal
+ */
+export const MERGE_VERSION = 1;
+
+/**
+ * The feature version of row-level transactions. They enter a shard's log once all nodes know this version.
+ * @internal
+ */
+export const ROWS_VERSION = 2;
+
+/**
+ * The feature version from which dictionaries widen instead of refusing rows, tables are stored in chunks
+ * that are bounded in bytes, and a key migration sends large chunks in fragments.
+ * @internal
+ */
+export const WIDENING_VERSION = 3;
+
+/** The feature version from which tables can be declared, and columns match by name. */
+export const TABLES_VERSION = WIDENING_VERSION;
+
+/** The feature version from which a transaction can upload its rows in pieces. */
+export const UPLOADS_VERSION = TABLES_VERSION;
+
+/** The feature version from which a definition may be strict, and so change the nullability of columns. */
+export const NULLABILITY_VERSION = 4;
+
+/** The feature version from which a write can leave the choice of its key column to the shard. */
+export const OWN_KEY_VERSION = NULLABILITY_VERSION;
+
+/** The feature version from which `ignore` keeps the rows that a concurrent append has not added. */
+export const APPENDED_KEYS_VERSION = NULLABILITY_VERSION;
+
+/** The feature version from which a replica keeps the purged versions of a table only as its rows. */
+export const HELD_ROWS_VERSION = 5;
+
+/** The feature version from which the rows of a `RowsStep` may be change records. */
+export const RECORDS_VERSION = HELD_ROWS_VERSION;
+
+/** The feature version from which a `build` entry announces the indexes of a large table. */
+export const BUILDS_VERSION = HELD_ROWS_VERSION;
+
+/** The feature version from which a change record may have a short schema. */
+export const SHORT_SCHEMA_VERSION = 6;
+
+/** Rows are completed also if the name of a column begins with a byte order mark. */
+export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
+
+/** A node that knows this version also reads format 4 of its acceptor log. */
+export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
+
+/** A node that knows this version returns rows with an advisory lock. */
+export const LOCK_READS_VERSION = SHORT_SCHEMA_VERSION;
+
+/** The feature version from which rows with different columns can be one change of any table. */
+export const MIXED_ROWS_VERSION = 7;
+
+/** A node that knows this version leaves out large values if a read asks for that. */
+export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
+
+/** The highest feature version that this code knows. @internal */
+export const LATEST_VERSION = MIXED_ROWS_VERSION;
