@@ -22,15 +22,18 @@ test.each(packages)("%s has no import cycles", (path) => {
   expect(importCycles(join(ROOT, path, "src"))).toEqual([]);
 });
 
-test("no folder of core imports one that architecture.md lists after it", () => {
-  const core = join(ROOT, "packages/core/src");
+test.each([
+  ["core", "engine/table.ts > table/definition.ts"],
+  ["cluster", "replica/shard-log.ts > shard/state-machine.ts"],
+])("no folder of %s imports one that architecture.md lists after it", (name, downward) => {
+  const source = join(ROOT, "packages", name, "src");
   const page = readFileSync(join(ROOT, "docs/internals/architecture.md"), "utf8");
-  const [overview] = page.split("\n## ");
-  const layers = Array.from(overview!.matchAll(/^\| `([\w-]+)\/` /gm), ([, name]) => name!);
-  const folders = readdirSync(core, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  expect(layers.toSorted()).toEqual(folders.map(({ name }) => name).sort());
-  expect(upwardImports(core, layers)).toEqual([]);
-  expect(upwardImports(core, layers.toReversed())).toContain("engine/table.ts > table/definition.ts");
+  const [, table] = page.slice(page.indexOf(`A folder of [${name}]`)).split("\n\n");
+  const layers = Array.from(table!.matchAll(/^\| `([\w-]+)\/` /gm), ([, layer]) => layer!);
+  const folders = readdirSync(source, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  expect(layers.toSorted()).toEqual(folders.map((folder) => folder.name).sort());
+  expect(upwardImports(source, layers)).toEqual([]);
+  expect(upwardImports(source, layers.toReversed())).toContain(downward);
 });
 
 test("finds cycles of any length, including type imports, and ignores comments", () => {
