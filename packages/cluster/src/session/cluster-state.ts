@@ -32,7 +32,7 @@ import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
-import { probeVersion, reportedVersion, versionOfOwner } from "./reported-versions.ts";
+import { hasReported, probeVersion, reportedVersion, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
@@ -294,7 +294,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
       if (probe !== undefined && consistency === "strict" && isolation !== "read-committed") await probe;
       const omitsLargeValues =
-        (!needsValue && reportedVersion(host.shards, part.shard) >= OMITTED_VALUES_VERSION) || undefined;
+        (!needsValue && hasReported(host.shards, part.shard, OMITTED_VALUES_VERSION)) || undefined;
       const { entries } = await this.fetch(part, { keys: [key], ranges: [], omitsLargeValues });
       if (entries[0]!.isOmitted && this.isFresh && this.reads.requests === 1) this.freshKey = key;
       return toSeen(part.shard, entries[0]!);

@@ -10,7 +10,7 @@ import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
 import type { SeenKey } from "./read-log.ts";
-import { reportedVersion } from "./reported-versions.ts";
+import { hasReported } from "./reported-versions.ts";
 import { READS_MAX } from "./row-requests.ts";
 
 const KEYS_MAX = 64;
@@ -78,8 +78,7 @@ export function prefetchWithLock(
   former: ClusterState,
   rows: readonly RowsRead[],
 ): AdvisoryLockRequest["prefetch"] {
-  if (rows.length === 0 || reportedVersion(former.host.shards, LOCK_SHARD) < LOCK_READS_VERSION)
-    return undefined;
+  if (rows.length === 0 || !hasReported(former.host.shards, LOCK_SHARD, LOCK_READS_VERSION)) return undefined;
   const epoch = former.followKeys()?.epochOf(LOCK_SHARD);
   return former.reads.shards().every((shard) => shard === LOCK_SHARD) ? { rows, epoch } : undefined;
 }

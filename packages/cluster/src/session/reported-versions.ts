@@ -74,6 +74,11 @@ export function reportedVersion(shards: ShardAccess, shard: number): number {
   return knownOf(shards).get(shard)?.reported ?? MERGE_VERSION;
 }
 
+/** Whether the shard has reported at least this version. If not, it may have been raised to it since. */
+export function hasReported(shards: ShardAccess, shard: number, version: number): boolean {
+  return reportedVersion(shards, shard) >= version;
+}
+
 export async function versionOfShard(
   { runtime, shards }: ShardClient,
   shard: number,
@@ -121,7 +126,7 @@ export async function callPassively(shards: ShardAccess, shard: number): Promise
  * it returns a promise only while that one runs.
  */
 export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
-  if (reportedVersion(shards, shard) === LATEST_VERSION) return undefined;
+  if (hasReported(shards, shard, LATEST_VERSION)) return undefined;
   const last = probesOf(shards).get(shard);
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };

@@ -13,7 +13,7 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
-import { reportedVersion, versionOfShard } from "./reported-versions.ts";
+import { hasReported, reportedVersion, versionOfShard } from "./reported-versions.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
 import {
@@ -90,7 +90,7 @@ export async function shardTransactions(
             .sort()
         : [],
       epoch: keys?.epochOf(shard),
-      supportsTables: reportedVersion(shards, shard) >= TABLES_VERSION && !isPlain ? true : undefined,
+      supportsTables: hasReported(shards, shard, TABLES_VERSION) && !isPlain ? true : undefined,
     });
   }
   return requests;
@@ -113,7 +113,7 @@ function toWrite(tx: ClusterState, write: WriteIntent, shard: number): MaybeProm
   try {
     if (intent.kind === "ensure") return withBaseline(tx, write, intent, shard);
     if (intent.kind !== "merge") return toWholeWrite(tx, write, applyIntent(intent, undefined), shard);
-    const isKnown = reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION;
+    const isKnown = hasReported(tx.host.shards, shard, OWN_KEY_VERSION);
     if (isKnown) return toMergeWrite(tx, write, shard, true);
     return tx
       .takesRows(key)
@@ -225,7 +225,7 @@ function withBaseline(
 async function withClientKey(tx: ClusterState, write: WriteIntent, shard: number): Promise<WriteIntent> {
   const { intent, key } = write;
   const step = defaultKeyStep(intent);
-  if (step === undefined || reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION) return write;
+  if (step === undefined || hasReported(tx.host.shards, shard, OWN_KEY_VERSION)) return write;
   const keyColumn = (await peekOwnKey(tx, key)) ?? step.keyColumn;
   return { ...write, intent: intentOf(key, stepsOf(intent).with(0, { rows: step.rows, keyColumn })) };
 }
@@ -247,7 +247,7 @@ async function withOwnMergeKey(
   if (operation.kind !== "put" || baseline === undefined || by?.isRequired !== false) return write;
   // This asks the shard for its version, unless that is known.
   await tx.takesRows(key);
-  if (reportedVersion(tx.host.shards, shard) >= OWN_KEY_VERSION)
+  if (hasReported(tx.host.shards, shard, OWN_KEY_VERSION))
     return { ...write, mergeBy: { ...by, isDefaultKey: true } };
   return { ...write, mergeBy: { ...by, keyColumn: (await peekOwnKey(tx, key)) ?? by.keyColumn } };
 }

@@ -18,7 +18,7 @@ import { byCodeUnits } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
-import { callPassively, reportedVersion, versionOfShard } from "../reported-versions.ts";
+import { callPassively, hasReported, versionOfShard } from "../reported-versions.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
@@ -103,7 +103,7 @@ async function fetchPage(
 
 async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
   const { shards } = state.host;
-  if (state.consistency === "available" || reportedVersion(shards, part.shard) >= TABLES_VERSION) return true;
+  if (state.consistency === "available" || hasReported(shards, part.shard, TABLES_VERSION)) return true;
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
   const response = await callPassively(shards, part.shard);
