@@ -99,7 +99,7 @@ export type { Capture } from "./shard/capture.ts";
 export type { Resolved } from "./shard/certify.ts";
 export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";
 export type { MigrationCommand, ReceivedVersion } from "./shard/command.ts";
-export type { Footprint as LockFootprint, RowFootprint } from "./shard/footprint.ts";
+export type { LockFootprint, RowFootprint } from "./shard/footprint.ts";
 export {
   type Applied,
   type Certified,

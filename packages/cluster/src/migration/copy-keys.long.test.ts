@@ -438,7 +438,7 @@ test("SH-9: a first read that waits for the keys reads at the clock that arrives
   withGuest(async (world) => {
     world.restores = 0;
     // As if the new shard were on another node, whose clocks it would follow.
-    world.node.replicaOf(1)!.comeTo = async () => {};
+    world.node.replicaOf(1)!.advanceTo = async () => {};
     await world.pause(5000);
     const time = { kind: "at-least", timestamp: 0 as never } as const;
     const request = { keys: ["guest"], ranges: [] };

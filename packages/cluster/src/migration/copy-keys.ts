@@ -127,7 +127,7 @@ class Copy {
   async advance(): Promise<boolean> {
     const { source, runtime } = this.#options;
     const { number } = this.#migration;
-    await this.#outwaitPrepared();
+    await this.#waitForPrepared();
     const target = await this.#tell({ command: undefined });
     if (target.epoch >= number) {
       this.#options.onProgress?.({ stage: "taken", after: 0, piece: 0 });
@@ -176,7 +176,7 @@ class Copy {
   }
 
   /** A transaction in doubt would keep the keys closed until recovery has decided it. */
-  async #outwaitPrepared(): Promise<void> {
+  async #waitForPrepared(): Promise<void> {
     const { source, runtime } = this.#options;
     const { clock, migration } = source.log.machine;
     if (migration.epoch >= this.#migration.number || migration.state.closing !== undefined) return;
@@ -311,7 +311,7 @@ class Copy {
     const time = { kind: "at-least", timestamp: BEFORE_ANY } as const;
     const request = { kind: "read", time, isFresh: false, request: { keys: [], ranges: [] } } as const;
     const response = await shards.ask(this.#migration.target, request);
-    if (response.kind === "read") await source.comeTo(response.at);
+    if (response.kind === "read") await source.advanceTo(response.at);
   }
 
   /** SH-12: the source shard deletes the keys once both shards are verified to have the same data. */

@@ -81,9 +81,9 @@ export class Certifications {
     else await this.#requested.add(request, this.#inProgress.values());
   }
 
-  /** See `RequestedClaims.outwait`. */
-  outwaitClaim(token: number): Promise<boolean> {
-    return this.#requested.outwait(token);
+  /** See `RequestedClaims.waitForRelease`. */
+  waitForClaimRelease(token: number): Promise<boolean> {
+    return this.#requested.waitForRelease(token);
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -194,7 +194,7 @@ export class Certifications {
     const isFree = () => !this.#isToWait(request);
     await log.until(isFree, runtime, lockMs);
     const obstacle = isFree() ? undefined : log.machine.obstacleTo(request.request);
-    const moreMs = obstacle === undefined ? 0 : this.#claims.insist(request, obstacle);
+    const moreMs = obstacle === undefined ? 0 : this.#claims.extendWait(request, obstacle);
     if (moreMs > 0) await log.until(isFree, runtime, moreMs);
     return this.#send(request);
   }

@@ -132,10 +132,10 @@ test("of two claimants that are each other's rivals, the earlier one goes first"
 test("a transaction that waits for the locks of row writers holds back only those that take locks", () => {
   const { claims, log } = setUp();
   const holder = log.prepare(ROW).id;
-  expect(claims.insist(attempt(merge(cities([2])), "table"), { holder, key: "table" })).toBe(1000);
+  expect(claims.extendWait(attempt(merge(cities([2])), "table"), { holder, key: "table" })).toBe(1000);
   expect(claims.admit(WRITER)).toBeUndefined();
   expect(claims.admit({ ...WRITER, kind: "prepare" })).toBeDefined();
-  expect(claims.insist(WRITER, { holder, key: "table" })).toBe(0);
+  expect(claims.extendWait(WRITER, { holder, key: "table" })).toBe(0);
 });
 
 test("a commit is not compared with the claims on other keys", () => {

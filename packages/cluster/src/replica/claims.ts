@@ -13,7 +13,7 @@ import type { Runtime } from "@khonsu/core";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
-import { estimatedFootprint, type Footprint } from "../shard/footprint.ts";
+import { estimatedFootprint, type LockFootprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
@@ -99,7 +99,7 @@ export class Claims {
    *
    * @returns how much longer it may wait, in milliseconds
    */
-  insist({ id, request }: Certification, { holder, key }: Obstacle): number {
+  extendWait({ id, request }: Certification, { holder, key }: Obstacle): number {
     const now = this.#runtime.now();
     const signature = this.#refused.size === 0 ? undefined : this.#signatureOf(request, key);
     const waits = this.#claimsOf(id, request, key, signature).map((claim) => {
@@ -263,7 +263,7 @@ export class Claims {
     return claim.locks.obstacleTo(this.#footprintOf(used)) !== undefined;
   }
 
-  #footprintOf(transaction: ShardTransaction): Footprint {
+  #footprintOf(transaction: ShardTransaction): LockFootprint {
     return estimatedFootprint(transaction, this.#log.machine.versions);
   }
 

@@ -71,11 +71,11 @@ function setUp() {
     for (let left = milliseconds; left > 0; left -= 10) await runtime.pass(10);
     return events.splice(0);
   };
-  const outwait = (token: number) =>
+  const waitForRelease = (token: number) =>
     void certifications
-      .outwaitClaim(token)
+      .waitForClaimRelease(token)
       .then((hasEnded) => note(`${token} ${hasEnded ? "ended" : "lasts"}`));
-  return { claim, log, outwait, pass, status, write };
+  return { claim, log, waitForRelease, pass, status, write };
 }
 
 test("only a writer of a claimed row is refused, unless it is older than the claimant", async () => {
@@ -153,10 +153,10 @@ test("of many claims the oldest stay", async () => {
 });
 
 test("a wait for a claim ends with its release or expiry, and otherwise after a second", async () => {
-  const { claim, outwait, pass } = setUp();
+  const { claim, waitForRelease, pass } = setUp();
   for (const request of [claimOf(5), claimOf(6), claimOf(7, 300)]) claim(request);
   await pass(0);
-  for (const token of [4, 5, 6, 7]) outwait(token);
+  for (const token of [4, 5, 6, 7]) waitForRelease(token);
   expect(await pass(100)).toEqual(["4 ended at 0"]);
   claim(releaseOf(5));
   expect(await pass(1000)).toEqual(["5 ended at 100", "7 ended at 300", "6 lasts at 1000"]);

@@ -86,7 +86,7 @@ export class RequestedClaims {
   }
 
   /** Resolves with whether the claim has ended, as soon as it has or after a bounded time. */
-  async outwait(token: number): Promise<boolean> {
+  async waitForRelease(token: number): Promise<boolean> {
     const claim = this.#find(token);
     if (claim === undefined) return true;
     const { promise, resolve: wake } = Promise.withResolvers<void>();

@@ -77,9 +77,9 @@ test("SH-17: raising the clock fails if it has shared a proposal that failed", a
     replica.consensus.propose = propose;
     return Promise.reject(new Error("no leader"));
   };
-  const results = await Promise.allSettled([20, 10].map((at) => replica.comeTo(at as CommitTimestamp)));
+  const results = await Promise.allSettled([20, 10].map((at) => replica.advanceTo(at as CommitTimestamp)));
   expect(results.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
-  await Promise.all([10, 30, 20].map((at) => replica.comeTo(at as CommitTimestamp)));
+  await Promise.all([10, 30, 20].map((at) => replica.advanceTo(at as CommitTimestamp)));
   expect(log.machine.clock).toBe(30);
 });
 

@@ -136,7 +136,7 @@ export class ShardReplica {
       advisoryLocks: this.advisoryLocks,
       lockMs: options.timeouts.lockMs,
     });
-    this.#staleReads = new StaleReads({ ...options, advance: (timestamp) => this.comeTo(timestamp) });
+    this.#staleReads = new StaleReads({ ...options, advance: (timestamp) => this.advanceTo(timestamp) });
   }
 
   get log(): ShardLog {
@@ -378,7 +378,7 @@ export class ShardReplica {
         // never lags.
         await consensus.readBarrier();
         isAfterBarrier = true;
-      } else if (result.kind === "behind") await this.comeTo(at);
+      } else if (result.kind === "behind") await this.advanceTo(at);
       else {
         const holders = result.holders.map((id) => machine.preparedAs(id)!);
         const earlier = holders.filter(({ timestamp }) => time.kind === "newest" && timestamp <= begunAt);
@@ -485,7 +485,7 @@ export class ShardReplica {
    * Raises the shard's clock to at least `timestamp`. One command at a time is in progress, and serves every
    * caller at or below it.
    */
-  async comeTo(timestamp: CommitTimestamp): Promise<void> {
+  async advanceTo(timestamp: CommitTimestamp): Promise<void> {
     while (this.log.machine.clock < timestamp) {
       this.#advancing ??= {
         to: timestamp,
@@ -502,6 +502,11 @@ export class ShardReplica {
   /** Raises the shard's GC and id expiry thresholds. They never decrease. */
   async raiseThresholds(gcThreshold: CommitTimestamp, idThreshold: CommitTimestamp): Promise<void> {
     await this.#propose({ kind: "floors", gcFloor: gcThreshold, idFloor: idThreshold });
+  }
+
+  /** @deprecated Use `advanceTo`. */
+  comeTo(timestamp: CommitTimestamp): Promise<void> {
+    return this.advanceTo(timestamp);
   }
 
   /** @deprecated Use `raiseThresholds`. */
@@ -602,7 +607,7 @@ export class ShardReplica {
     const { consensus, log } = this.#options;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
     if (message.kind === "claim") await this.#certifications.claim(message.request);
-    else if (!(await this.#certifications.outwaitClaim(message.token)))
+    else if (!(await this.#certifications.waitForClaimRelease(message.token)))
       return { kind: "outdated", clock: log.machine.clock };
     return { kind: "valid", clock: log.machine.clock };
   }

@@ -89,7 +89,7 @@ export class StaleReads {
         resolve();
       });
     });
-    await Promise.race([confirming.then(() => this.#comeTo(since, epoch)), late]);
+    await Promise.race([confirming.then(() => this.#advanceTo(since, epoch)), late]);
     cancel();
   }
 
@@ -109,7 +109,7 @@ export class StaleReads {
   }
 
   /** An idle shard has an old clock, which only an entry of its log raises. Never rejects. */
-  async #comeTo(since: CommitTimestamp, epoch: number): Promise<void> {
+  async #advanceTo(since: CommitTimestamp, epoch: number): Promise<void> {
     const { advance, clock, log, runtime } = this.#options;
     const { machine } = log;
     if (this.#isAlone || !clock.admits(since, machine.clock)) return;

@@ -59,7 +59,7 @@ const LAG_MAX = 1000 * 2048;
 export function keepClock(replica: ShardReplica, latest: CommitTimestamp, ledMs: number | undefined): void {
   if (ledMs === undefined || latest - replica.log.machine.clock <= LAG_MAX) return;
   // If this fails, the next round advances the clock.
-  replica.comeTo(latest).catch(() => {});
+  replica.advanceTo(latest).catch(() => {});
 }
 
 /**

@@ -76,7 +76,7 @@ export class WriteThrottle {
     const isMoving = this.#isMoving;
     if (isMoving === undefined || !writes.some(({ key }) => isMoving(key))) return undefined;
     if (bytes + uploadedBytes > BURST_BYTES) {
-      const admitted = uploadedBytes === 0 ? this.#outwaitExcess(WAIT_MAX_MS) : undefined;
+      const admitted = uploadedBytes === 0 ? this.#waitWhileInExcess(WAIT_MAX_MS) : undefined;
       const count = () => {
         if (this.#isMoving !== undefined) this.#excess += bytes + uploadedBytes;
       };
@@ -93,7 +93,7 @@ export class WriteThrottle {
 
   /** @returns undefined if a piece of an upload may be proposed immediately */
   admitUpload(): Promise<void> | undefined {
-    return this.#outwaitExcess(UPLOAD_WAIT_MS);
+    return this.#waitWhileInExcess(UPLOAD_WAIT_MS);
   }
 
   release(): void {
@@ -103,7 +103,7 @@ export class WriteThrottle {
     this.#reduceExcess(this.#excess);
   }
 
-  #outwaitExcess(limitMs: number): Promise<void> | undefined {
+  #waitWhileInExcess(limitMs: number): Promise<void> | undefined {
     if (this.#excess === 0) return undefined;
     return new Promise((resolve) => {
       const admit = () => {

@@ -158,8 +158,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
   #taking: Promise<StaleSnapshot> | undefined = undefined;
-  cut: StaleSnapshot | undefined = undefined;
-  /** The same as `cut`, in a rescue. */
+  staleSnapshot: StaleSnapshot | undefined = undefined;
+  /** The same as `staleSnapshot`, in a rescue. */
   rescue: RescueSnapshot | undefined = undefined;
   /** The times of the first and the last read, by the runtime's clock. */
   #firstReadAt: number | undefined = undefined;
@@ -367,14 +367,17 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#taking ??= isRescue
       ? takeRescueSnapshot(reader, maxAgeMs).then((rescue) => (this.rescue = rescue))
       : takeStaleSnapshot(shards, seen, maxAgeMs);
-    this.cut = await this.#taking;
+    this.staleSnapshot = await this.#taking;
     const { rescue } = this;
     const { epoch = 0, origin } = part;
     // The client may have learned of a key migration while it took the snapshot.
-    const isOutdated = epoch < (this.cut.keys?.epochOf(part.shard) ?? 0);
+    const isOutdated = epoch < (this.staleSnapshot.keys?.epochOf(part.shard) ?? 0);
     if (origin === undefined && (isOutdated || rescue?.partsReplacing(part))) throw new KeysMoved();
     try {
-      const time = { kind: "exact", timestamp: origin?.timestamp ?? timeIn(this.cut, part) } as const;
+      const time = {
+        kind: "exact",
+        timestamp: origin?.timestamp ?? timeIn(this.staleSnapshot, part),
+      } as const;
       const response = await this.#call(part, rescue?.requestFor(part, request) ?? request, time);
       rescue?.report.noteResponse(part.shard, response);
       return response;
@@ -392,7 +395,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The timestamp at which the transaction has read `shard`. */
   readAt(shard: number): CommitTimestamp {
-    return this.snapshot ?? this.cut?.times[shard] ?? this.observed;
+    return this.snapshot ?? this.staleSnapshot?.times[shard] ?? this.observed;
   }
 
   /**

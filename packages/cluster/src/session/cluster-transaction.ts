@@ -105,7 +105,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * with any other consistency.
    */
   get age(): number | undefined {
-    return this.#state.cut?.ageMs;
+    return this.#state.staleSnapshot?.ageMs;
   }
 
   /** In a rescue, once it has read: the commits that it shows only in part. @internal */

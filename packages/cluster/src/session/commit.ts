@@ -138,7 +138,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
       // The same requests keep their age, so claims that begin meanwhile do not hold them back.
       for (let claim = claimToAwait(tx, result); claim !== undefined; claim = claimToAwait(tx, result)) {
         attempt.pending = undefined;
-        if ((await tx.claim?.renewAgainst(claim)) !== true) await outwaitClaim(tx, claim, attempt);
+        if ((await tx.claim?.renewAgainst(claim)) !== true) await waitForClaimRelease(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
         id = { ...id, birth: tx.host.clock.next() };
         result = await send(tx, id, requests, attempt);
@@ -219,7 +219,7 @@ function claimToAwait({ heldMs }: ClusterState, result: CommitResult): Transacti
 }
 
 /** No commit is in flight meanwhile, so it holds no locks, and a timeout leaves no doubt. */
-async function outwaitClaim(
+async function waitForClaimRelease(
   tx: ClusterState,
   { home, random }: TransactionId,
   attempt: CommitAttempt,

@@ -24,7 +24,7 @@ export interface RowFootprint {
 }
 
 /** @internal */
-export interface Footprint {
+export interface LockFootprint {
   readonly reads: readonly string[];
   readonly writes: readonly string[];
   readonly ranges: readonly KeyRange[];
@@ -51,7 +51,7 @@ type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
 export function footprintOf(
   { writes: given, ...read }: Reads & Pick<ShardTransaction, "writes">,
   versions: Versions,
-): Footprint {
+): LockFootprint {
   const written = given.map((write) => withOwnKey(write, versions));
   const writes: string[] = [];
   const rowWrites: RowFootprint[] = [];
@@ -82,7 +82,7 @@ export function footprintOf(
 }
 
 /** For a transaction that is not in the log yet. Tables with uploaded rows count as written as a whole. */
-export function estimatedFootprint(transaction: ShardTransaction, versions: Versions): Footprint {
+export function estimatedFootprint(transaction: ShardTransaction, versions: Versions): LockFootprint {
   if (transaction.uploads === undefined) return footprintOf(transaction, versions);
   const writes = transaction.writes.map((write) => ({ ...write, operation: { kind: "ensure" } as const }));
   return footprintOf({ ...transaction, writes }, versions);
@@ -103,7 +103,7 @@ function namesWritten(versions: Versions, key: string, operation: RowsOperation)
   }
 }
 
-export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Versions): Footprint {
+export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Versions): LockFootprint {
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {

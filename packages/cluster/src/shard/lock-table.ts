@@ -10,7 +10,7 @@
 import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
-import type { Footprint, RowFootprint } from "./footprint.ts";
+import type { LockFootprint, RowFootprint } from "./footprint.ts";
 
 type Holders = TransactionMap<TransactionId>;
 
@@ -39,7 +39,7 @@ export class LockTable {
   /** Indexed by key, and by a row's name, which never equals a key. */
   readonly #locks = new Map<string, KeyLocks>();
   readonly #ranges = new TransactionMap<RangeLocks>();
-  readonly #footprints = new TransactionMap<Footprint>();
+  readonly #footprints = new TransactionMap<LockFootprint>();
   /** The keys that a transaction writes, as a whole or in some rows. */
   readonly #written = new Set<string>();
 
@@ -47,7 +47,7 @@ export class LockTable {
     return this.#footprints.size === 0;
   }
 
-  hold(holder: TransactionId, footprint: Footprint): void {
+  hold(holder: TransactionId, footprint: LockFootprint): void {
     const { ranges, reads, rowReads, rowWrites, writes } = footprint;
     for (const key of writes) this.#write(key, holder);
     for (const key of reads) this.#add(key, "readers", holder);
@@ -81,7 +81,7 @@ export class LockTable {
    * The transaction that holds a lock which another one needs. Writes exclude writes, reads and scans; reads
    * and scans share.
    */
-  obstacleTo(footprint: Footprint): Obstacle | undefined {
+  obstacleTo(footprint: LockFootprint): Obstacle | undefined {
     const { ranges, reads, rowReads, rowWrites, writes } = footprint;
     for (const key of writes) {
       const holder = this.#userOf(key) ?? least(this.#rowUsersOf(key));
@@ -109,8 +109,12 @@ export class LockTable {
   /**
    * TB-8: a transaction that changes a row in a range of this one, or has read a range that this one changes.
    */
-  #obstacleInIndex({ affects, indexReads = [], rowWrites }: Footprint): Obstacle | undefined {
-    const holderIn = (key: string, kind: "rowWriters" | "rowReaders", test: (held: Footprint) => boolean) =>
+  #obstacleInIndex({ affects, indexReads = [], rowWrites }: LockFootprint): Obstacle | undefined {
+    const holderIn = (
+      key: string,
+      kind: "rowWriters" | "rowReaders",
+      test: (held: LockFootprint) => boolean,
+    ) =>
       least(
         [...(this.#locks.get(key)?.[kind]?.values() ?? [])].filter((id) => test(this.#footprints.get(id)!)),
       );
@@ -120,7 +124,7 @@ export class LockTable {
     }
     for (const { key, name } of rowWrites) {
       if (name !== undefined) continue;
-      const isAffected = ({ indexReads: held = [] }: Footprint) =>
+      const isAffected = ({ indexReads: held = [] }: LockFootprint) =>
         held.some((read) => read.key === key && affects!(read));
       const holder = holderIn(key, "rowReaders", isAffected);
       if (holder !== undefined) return { key, holder };

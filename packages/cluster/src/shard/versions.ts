@@ -29,7 +29,7 @@ import {
   commitsOf,
   firstTimestampOf,
   hasEarlierCommits,
-  TableVersion,
+  ShardTableVersion,
 } from "./values/table-version.ts";
 
 export interface RestoredVersion {
@@ -352,7 +352,7 @@ export class Versions {
   /** TX-55: changes the newest version of a table in place. Undefined if it needs a successor. */
   #advance(key: string, timestamp: CommitTimestamp, value: ShardValue): Version<ShardValue> | undefined {
     const newest = this.newest(key);
-    if (!(newest instanceof TableVersion) || newest.timestamp >= timestamp) return undefined;
+    if (!(newest instanceof ShardTableVersion) || newest.timestamp >= timestamp) return undefined;
     const before = newest.value!;
     if (!newest.advance(timestamp, value)) return undefined;
     this.#byteLength += value.byteLength - before.byteLength;
@@ -454,7 +454,12 @@ export class Versions {
         `timestamps of a key must increase: ${key} is at ${old.timestamp}, not below ${timestamp}`,
       );
     }
-    const version = new (value?.isByRow ? TableVersion : Version<ShardValue>)(chain, timestamp, value, old);
+    const version = new (value?.isByRow ? ShardTableVersion : Version<ShardValue>)(
+      chain,
+      timestamp,
+      value,
+      old,
+    );
     this.#byteLength += sizeOf(version) - sizeOf(old);
     if (timestamp > this.#lastInstalled) this.#lastInstalled = timestamp;
     old.newer = version;

@@ -175,7 +175,7 @@ test("read committed sees each acknowledged commit, although the shard's clock i
         await cluster
           .node(1)
           .replicaOf(home)!
-          .comeTo((cluster.node(1).clock.next() + 10 ** 6) as never);
+          .advanceTo((cluster.node(1).clock.next() + 10 ** 6) as never);
         await writer.transact((tx) => oneWay(tx, id));
         const count = await reader.transact((tx) => seats(tx).count(), { isolation: "read-committed" });
         expect(count).toBe(id);

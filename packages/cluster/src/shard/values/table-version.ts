@@ -114,7 +114,7 @@ class Commits {
   }
 }
 
-export class TableVersion extends Version<ShardValue> {
+export class ShardTableVersion extends Version<ShardValue> {
   /** Undefined while it has only one commit. */
   commits: Commits | undefined = undefined;
   /** The position of its timestamp in `commits`. Only in a view is it not the last one. */
@@ -154,12 +154,14 @@ export function isByRow({ older, value }: ShardVersion): boolean {
 }
 
 /** Whether the version has commits before its timestamp that are not purged. */
-export function hasEarlierCommits(version: ShardVersion): version is TableVersion & { commits: Commits } {
+export function hasEarlierCommits(
+  version: ShardVersion,
+): version is ShardTableVersion & { commits: Commits } {
   return earlierCommitsOf(version) > 0;
 }
 
 export function earlierCommitsOf(version: ShardVersion): number {
-  return version instanceof TableVersion ? version.position - (version.commits?.start ?? 0) : 0;
+  return version instanceof ShardTableVersion ? version.position - (version.commits?.start ?? 0) : 0;
 }
 
 /** The timestamp of its first commit that is not purged, or of one that is some commits later. */
@@ -192,7 +194,7 @@ export function writesAfter(version: ShardVersion, since: number): ((row: KeyVal
 /** The commit before the last one. @param count goes further back, at most by `earlierCommitsOf` */
 export function previousOf(version: ShardVersion, count = 1): ShardVersion | undefined {
   if (hasEarlierCommits(version)) return viewOf(version, version.position - count);
-  return version instanceof TableVersion && version.position > 0 ? undefined : version.older;
+  return version instanceof ShardTableVersion && version.position > 0 ? undefined : version.older;
 }
 
 /**
@@ -222,7 +224,7 @@ export function* commitsOf(
   yield last;
 }
 
-function viewOf(version: TableVersion & { commits: Commits }, position: number): TableVersion {
+function viewOf(version: ShardTableVersion & { commits: Commits }, position: number): ShardTableVersion {
   const { commits } = version;
   const view = copyOf(version, commits.timestampAt(position), commits.valueAt(position));
   view.overwrittenAt = commits.timestampAt(position + 1);
@@ -230,9 +232,10 @@ function viewOf(version: TableVersion & { commits: Commits }, position: number):
   return view;
 }
 
-function copyOf(version: ShardVersion, timestamp: CommitTimestamp, value: ShardValue): TableVersion {
-  const copy = new TableVersion(version.chain, timestamp, value, version.older);
+function copyOf(version: ShardVersion, timestamp: CommitTimestamp, value: ShardValue): ShardTableVersion {
+  const copy = new ShardTableVersion(version.chain, timestamp, value, version.older);
   copy.overwrittenAt = version.overwrittenAt;
-  if (version instanceof TableVersion) [copy.commits, copy.position] = [version.commits, version.position];
+  if (version instanceof ShardTableVersion)
+    [copy.commits, copy.position] = [version.commits, version.position];
   return copy;
 }
