@@ -39,7 +39,7 @@ import type { SeenTimes } from "./seen-times.ts";
 import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
-import { ownValue } from "./tables/own-head.ts";
+import { ownValue } from "./tables/own-metadata.ts";
 import { headRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";

@@ -24,7 +24,7 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
-import { certainOwnHead, ownHead } from "./tables/own-head.ts";
+import { certainOwnHead, ownHead } from "./tables/own-metadata.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";

@@ -54,7 +54,7 @@ import { isPresent } from "./read-log.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import { ownHead, ownValue } from "./tables/own-head.ts";
+import { ownHead, ownValue } from "./tables/own-metadata.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
 import { ownRowCount } from "./tables/shard-table.ts";

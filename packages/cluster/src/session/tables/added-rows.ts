@@ -23,7 +23,7 @@ import {
   replacesValue,
   stepsOf,
 } from "../write-intent.ts";
-import { ownIntent, seenOwnHead } from "./own-head.ts";
+import { ownIntent, seenOwnHead } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 

@@ -7,7 +7,7 @@ import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
 import { applyIntent, isByRow, lastRowsOf, mergeOf } from "../write-intent.ts";
-import { ownValue } from "./own-head.ts";
+import { ownValue } from "./own-metadata.ts";
 
 /**
  * The row as of this call, whatever the transaction writes while it is fetched. Undefined: there is no table.

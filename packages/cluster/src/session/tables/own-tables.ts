@@ -12,7 +12,7 @@ import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { applyIntent, type Intent, mergeOf, replacesValue, rowStepOf } from "../write-intent.ts";
-import { emptyTableOf, ownHead, ownIntent } from "./own-head.ts";
+import { emptyTableOf, ownHead, ownIntent } from "./own-metadata.ts";
 
 /**
  * Checks a change of the definition against the columns of the table, and returns the write to make.

@@ -4,7 +4,7 @@ import { rowPolicy } from "@khonsu/core/transactions";
 import { concatWidening, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { findRow } from "./find-row.ts";
-import { certainOwnHead, ownHead } from "./own-head.ts";
+import { certainOwnHead, ownHead } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 

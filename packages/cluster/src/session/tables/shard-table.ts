@@ -30,7 +30,7 @@ import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { certainOwnHead, ownHead } from "./own-head.ts";
+import { certainOwnHead, ownHead } from "./own-metadata.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import { TableOperation } from "./table-operation.ts";
 
