@@ -40,7 +40,7 @@ import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
 import { ownValue } from "./tables/own-metadata.ts";
-import { headRead, TableReads } from "./tables/table-reads.ts";
+import { metadataRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
 import { applyIntent, frozen, type Intent, mergeOf, replacesRows, type WriteIntent } from "./write-intent.ts";
 
@@ -220,7 +220,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { value } = await this.committed(key, isLookup);
     // The key and the definition decide how the rows are merged.
     const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
-    return applyIntent(intent, mayHaveKey ? await this.tables.withHead(key, value) : value);
+    return applyIntent(intent, mayHaveKey ? await this.tables.withMetadata(key, value) : value);
   }
 
   /** Own rows hide committed ones from a whole read. A rollback forgets which (RW-11). */
@@ -531,9 +531,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
       const { found, version } = response;
       // The table has no such column, or a key is duplicated. Reading the whole table shows which.
       if (found === undefined && version > 0) return undefined;
-      const head = found && query !== undefined ? this.tables.note(response, found.schema) : undefined;
+      const metadata = found && query !== undefined ? this.tables.note(response, found.schema) : undefined;
       // Each response with nested columns has its own schema, to which the row type would be bound again.
-      const columns = head !== undefined && doRowsFit(head.schema, found!.schema) ? head : found;
+      const columns = metadata !== undefined && doRowsFit(metadata.schema, found!.schema) ? metadata : found;
       const seen = { version, found: columns && { schema: columns.schema, cells: found!.rows[0] } };
       this.noteRow(key, keyColumn, row, seen, isLookup);
       return seen;
@@ -615,20 +615,20 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** It takes no snapshot, and does not wait for prepared transactions. */
-  async fetchNewestHead(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
-    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, headRequest(key)));
+  async fetchNewestMetadata(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
+    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, metadataRequest(key)));
     return { ...rows![0]!, at };
   }
 
-  /** Whether the heads in `reads.peeked` are those of the snapshot, from which on shards check them. */
+  /** Whether the metadata in `reads.peeked` is that of the snapshot, from which on shards check it. */
   async arePeeksCurrent(): Promise<boolean> {
     // The clock of an idle shard would give a snapshot that is too old for the others.
     this.#options = { ...this.#options, since: this.host.clock.before(0) };
     const checks = Array.from(this.reads.peeked ?? [], async ([key, peekedAt]) => {
-      // A replica that lags would otherwise show this attempt and the next an earlier head.
+      // A replica that lags would otherwise show earlier metadata to this attempt and the next.
       this.observe(peekedAt);
       // A transaction that waits for a change has been rolled back.
-      const { rows } = await this.#atOwner(key, (part) => this.fetch(part, headRequest(key), true));
+      const { rows } = await this.#atOwner(key, (part) => this.fetch(part, metadataRequest(key), true));
       return this.tables.matchesPeek(rows![0]!);
     });
     return (await Promise.all(checks)).every(Boolean);
@@ -730,8 +730,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 }
 
-function headRequest(key: string): ReadRequest {
-  return { keys: [], ranges: [], rows: [headRead(key)] };
+function metadataRequest(key: string): ReadRequest {
+  return { keys: [], ranges: [], rows: [metadataRead(key)] };
 }
 
 export function toSeen(shard: number, { isOmitted, value, version }: ReadEntry): SeenKey {

@@ -24,7 +24,7 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
-import { certainOwnHead, ownHead } from "./tables/own-metadata.ts";
+import { certainOwnMetadata, ownMetadata } from "./tables/own-metadata.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
@@ -132,7 +132,7 @@ export class ClusterTable<
     const wanted = bindingOf(type, type.schema).keyOf(key);
     // Later operations do not wait for this read, so that several rows are fetched at once.
     const find = () =>
-      findRow(state, name, keyColumn, certainOwnHead(state, name)?.schema ?? type.schema, wanted);
+      findRow(state, name, keyColumn, certainOwnMetadata(state, name)?.schema ?? type.schema, wanted);
     try {
       const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
       if (found === undefined) return undefined;
@@ -343,15 +343,15 @@ export class ClusterTable<
       const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";
       // Under read committed the columns may have changed since the transaction saw them.
       if (isMismatch && isolation === "read-committed" && tables.isKnown(this.#name))
-        operation.awaited("newest head", () => tables.fetchHead(this.#name));
+        operation.awaited("newest metadata", () => tables.fetchMetadata(this.#name));
       throw tables.noteRefusal(this.#name, error);
     }
   }
 
   #handleFor(operation: TableOperation, given: SomeRowType | undefined): AnyTable {
     const [name, policy] = [this.#name, this.#policy];
-    const head = () => operation.awaited("head", () => ownHead(this.#state, name));
-    const type = (given ?? rowTypeOf(name, head(), policy.keyColumn)) as SomeRowType<Row>;
+    const metadata = () => operation.awaited("metadata", () => ownMetadata(this.#state, name));
+    const type = (given ?? rowTypeOf(name, metadata(), policy.keyColumn)) as SomeRowType<Row>;
     return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
   }
 

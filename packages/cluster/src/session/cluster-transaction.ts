@@ -54,7 +54,7 @@ import { isPresent } from "./read-log.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import { ownHead, ownValue } from "./tables/own-metadata.ts";
+import { ownMetadata, ownValue } from "./tables/own-metadata.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
 import { ownRowCount } from "./tables/shard-table.ts";
@@ -416,11 +416,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     state.checkUsable(this.#scope);
     checkKey(key);
     const describe = async () => {
-      // Under read committed the count brings the newest head.
+      // Under read committed the count brings the newest metadata.
       const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
-      const head = await ownHead(state, key);
-      const rowCount = counted ?? (await ownRowCount(state, key, head));
-      return rowCount === undefined || head === undefined ? undefined : describeTable(head, rowCount);
+      const metadata = await ownMetadata(state, key);
+      const rowCount = counted ?? (await ownRowCount(state, key, metadata));
+      return rowCount === undefined || metadata === undefined ? undefined : describeTable(metadata, rowCount);
     };
     return await state.operations.modify(describe, (description) => description);
   }

@@ -45,7 +45,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
 /** Reads a single row if the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
   await probeVersion(tx.host, tx.host.shards.placement.shardOf(key));
-  if (tx.supportsTables(key)) return (await tx.tables.head(key))?.schema;
+  if (tx.supportsTables(key)) return (await tx.tables.metadata(key))?.schema;
   const [step] = stepsOf(intent);
   if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {
     const row =

@@ -134,7 +134,7 @@ function toWholeWrite(
   // The transaction has deleted the key or changed its definition before.
   const own = definitionOf(value);
   // The value must not replace columns or indexes that the transaction has not seen.
-  const basis = write.basis === "unread" ? tx.tables.headVersion(write.key) : write.basis;
+  const basis = write.basis === "unread" ? tx.tables.metadataVersion(write.key) : write.basis;
   const based =
     write.inheritsDefinition === true
       ? failing({ ...write, basis })
@@ -200,8 +200,10 @@ function toMergeWrite(
  * Whether a write of the whole table, which `ensure` needs, leaves it the key that the rows would. A merge
  * gives it no working key, and the put that deletions need removes it.
  */
-function keepsKeyAsWhole(head: TableMetadata | undefined, step: MergeStep): boolean {
-  return head?.definition !== undefined || (head?.keyColumn === step.keyColumn && !deletesRows(step, true));
+function keepsKeyAsWhole(metadata: TableMetadata | undefined, step: MergeStep): boolean {
+  return (
+    metadata?.definition !== undefined || (metadata?.keyColumn === step.keyColumn && !deletesRows(step, true))
+  );
 }
 
 function failing(write: WriteIntent): WriteIntent {

@@ -23,7 +23,7 @@ import {
   replacesValue,
   stepsOf,
 } from "../write-intent.ts";
-import { ownIntent, seenOwnHead } from "./own-metadata.ts";
+import { ownIntent, seenOwnMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
@@ -36,17 +36,17 @@ export function queueRows(
   givenKey?: string,
 ): void {
   const add = (): void => state.tables.checking(key, () => addRows(state, key, batch, givenKey, policy));
-  const needsHead = (): boolean => dependsOnHead(state, key, batch, policy);
+  const needsMetadata = (): boolean => dependsOnMetadata(state, key, batch, policy);
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
-  if (!isDefaultKey || (state.operations.isIdle && !needsHead())) state.operations.write(add);
-  else void state.operations.modify(async () => needsHead() && state.tables.peek(key), add);
+  if (!isDefaultKey || (state.operations.isIdle && !needsMetadata())) state.operations.write(add);
+  else void state.operations.modify(async () => needsMetadata() && state.tables.peek(key), add);
 }
 
 /**
  * Whether the client has to know the table's key for an upsert that names none. That costs a request, so the
  * shard chooses the key unless the client has to combine or check the rows.
  */
-function dependsOnHead(
+function dependsOnMetadata(
   state: ClusterState,
   key: string,
   batch: RecordBatch,
@@ -75,11 +75,11 @@ function addRows(
   givenKey: string | undefined,
   policy: ConflictPolicy,
 ): void {
-  const head = seenOwnHead(state, key);
+  const metadata = seenOwnMetadata(state, key);
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
-  const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, head) ?? givenKey) : givenKey;
+  const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, metadata) ?? givenKey) : givenKey;
   const former = state.writes.get(key)?.intent;
-  const isDeclared = head?.definition !== undefined;
+  const isDeclared = metadata?.definition !== undefined;
   if (replacesValue(former)) {
     const value = mergeRows(applyIntent(ownIntent(state, key), undefined), batch, keyColumn, key);
     state.setWrite(key, { kind: "put", value, added: { rows: batch, keyColumn } }, policy);
@@ -94,8 +94,8 @@ function addRows(
       rows !== undefined && (state.tables.isKnown(key) || doRowsFit(rows.schema, batch.schema));
     // TB-3: the buffer would fill the required columns of a deleted row with nulls. A step is refused.
     const isIncomplete =
-      head !== undefined &&
-      fieldsNotIn(batch.schema, head.schema.fields)?.some(({ nullable }) => !nullable) &&
+      metadata !== undefined &&
+      fieldsNotIn(batch.schema, metadata.schema.fields)?.some(({ nullable }) => !nullable) &&
       keysIn(batch, keyColumn, key).some((row) => row !== null && isDeletion(rows?.find(row)));
     if (!isIncomplete && (isJoined || state.hasRowBaselines(key))) {
       const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
@@ -117,11 +117,11 @@ function isDeletion(row: PendingRow | undefined): boolean {
 function keyAfterWrites(
   state: ClusterState,
   key: string,
-  head: TableMetadata | undefined,
+  metadata: TableMetadata | undefined,
 ): string | undefined {
-  if (head?.definition !== undefined) return head.keyColumn;
+  if (metadata?.definition !== undefined) return metadata.keyColumn;
   const intent = state.writes.get(key)?.intent;
-  let keyColumn = head?.keyColumn;
+  let keyColumn = metadata?.keyColumn;
   for (const step of stepsOf(intent).slice(defaultKeyStep(intent) === undefined ? 0 : 1)) {
     if (step.keyColumn !== undefined) keyColumn = keyNameAfter(keyColumn, step.keyColumn);
   }

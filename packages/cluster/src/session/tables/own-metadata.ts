@@ -31,42 +31,42 @@ interface OwnWrites {
 
 const emptyTables = new WeakMap<TableMetadata, StoredValue>();
 
-/** A table without rows. It is the same object for the same head. */
-export function emptyTableOf(head: TableMetadata, key: string): StoredValue {
-  let table = emptyTables.get(head);
+/** A table without rows. It is the same object for the same metadata. */
+export function emptyTableOf(metadata: TableMetadata, key: string): StoredValue {
+  let table = emptyTables.get(metadata);
   if (table === undefined) {
-    const rows = emptyBatchOf(head.schema);
-    table = head.definition === undefined ? rows : withDefinition(rows, head.definition, key);
-    emptyTables.set(head, table);
+    const rows = emptyBatchOf(metadata.schema);
+    table = metadata.definition === undefined ? rows : withDefinition(rows, metadata.definition, key);
+    emptyTables.set(metadata, table);
   }
   return table;
 }
 
 /** The columns and the definition that the key has for the transaction. */
-export function ownHead(state: OwnWrites, key: string): MaybePromise<TableMetadata | undefined> {
+export function ownMetadata(state: OwnWrites, key: string): MaybePromise<TableMetadata | undefined> {
   const written = state.writes.get(key);
   const isReplaced = replacesValue(written?.intent) && written!.ownsDefinition === true;
-  const committed = isReplaced ? undefined : state.tables.head(key);
-  return andThen(committed, (head) => headAfter(written?.intent, head, key, state));
+  const committed = isReplaced ? undefined : state.tables.metadata(key);
+  return andThen(committed, (metadata) => metadataAfter(written?.intent, metadata, key, state));
 }
 
-/** Like `knownOwnHead`. Null if it depends on a committed table that has not been read. */
-export function certainOwnHead(state: OwnWrites, key: string): TableMetadata | undefined | null {
+/** Like `knownOwnMetadata`. Null if it depends on a committed table that has not been read. */
+export function certainOwnMetadata(state: OwnWrites, key: string): TableMetadata | undefined | null {
   const isCertain = state.tables.isKnown(key) || replacesValue(state.writes.get(key)?.intent);
-  return isCertain ? knownOwnHead(state, key) : null;
+  return isCertain ? knownOwnMetadata(state, key) : null;
 }
 
-/** Like `ownHead`, as far as earlier reads have shown it. */
-function knownOwnHead(state: OwnWrites, key: string): TableMetadata | undefined {
-  return headAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
+/** Like `ownMetadata`, as far as earlier reads have shown it. */
+function knownOwnMetadata(state: OwnWrites, key: string): TableMetadata | undefined {
+  return metadataAfter(state.writes.get(key)?.intent, state.tables.known(key), key, state);
 }
 
-/** Like `knownOwnHead`, but also with what `TableReads.peek` has shown. */
-export function seenOwnHead(state: OwnWrites, key: string): TableMetadata | undefined {
-  return headAfter(state.writes.get(key)?.intent, state.tables.seen(key), key, state);
+/** Like `knownOwnMetadata`, but also with what `TableReads.peek` has shown. */
+export function seenOwnMetadata(state: OwnWrites, key: string): TableMetadata | undefined {
+  return metadataAfter(state.writes.get(key)?.intent, state.tables.seen(key), key, state);
 }
 
-function headAfter(
+function metadataAfter(
   intent: Intent | undefined,
   committed: TableMetadata | undefined,
   key: string,
@@ -77,43 +77,50 @@ function headAfter(
     const keepsDefinition =
       state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
     if (keepsDefinition) return committed;
-    return headAfterRows(headOf(intent.value)!, intent.rows?.onlyRows);
+    return metadataAfterRows(headOf(intent.value)!, intent.rows?.onlyRows);
   }
   const rows = onlyRowsOf(intent);
   return rows !== undefined && committed !== undefined
-    ? headAfterRows(committed, rows)
-    : stepsOf(intent).reduce((head, step) => headAfterStep(head, step, key), committed);
+    ? metadataAfterRows(committed, rows)
+    : stepsOf(intent).reduce((metadata, step) => metadataAfterStep(metadata, step, key), committed);
 }
 
-function headAfterRows(head: TableMetadata, rows: Pick<ClientRows, "keyColumn"> | undefined): TableMetadata {
-  if (rows === undefined || head.definition !== undefined || head.keyColumn === rows.keyColumn) return head;
-  return { ...head, keyColumn: keyNameAfter(head.keyColumn, rows.keyColumn) };
+function metadataAfterRows(
+  metadata: TableMetadata,
+  rows: Pick<ClientRows, "keyColumn"> | undefined,
+): TableMetadata {
+  if (rows === undefined || metadata.definition !== undefined || metadata.keyColumn === rows.keyColumn)
+    return metadata;
+  return { ...metadata, keyColumn: keyNameAfter(metadata.keyColumn, rows.keyColumn) };
 }
 
-/** Each operation on a row needs the head, and row types are bound to its schema. */
-const headsOfStep = new WeakMap<MergeStep, readonly [TableMetadata | undefined, TableMetadata | undefined]>();
+/** Each operation on a row needs the metadata, and row types are bound to its schema. */
+const metadataOfStep = new WeakMap<
+  MergeStep,
+  readonly [TableMetadata | undefined, TableMetadata | undefined]
+>();
 
-function headAfterStep(
+function metadataAfterStep(
   before: TableMetadata | undefined,
   step: MergeStep,
   key: string,
 ): TableMetadata | undefined {
   if (before !== undefined && !("change" in step)) return before;
-  const known = headsOfStep.get(step);
+  const known = metadataOfStep.get(step);
   if (step instanceof ClientRows) {
     // Deletions create no table, so the columns of their row type do not count.
     const schema = step.newTableSchema ?? (step.rows.findLast(({ cells }) => cells) && step.schema);
     if (known?.[1]?.schema === schema && known?.[1]?.keyColumn === step.keyColumn) return known[1];
-    const head = schema && { schema, definition: undefined, keyColumn: step.keyColumn };
-    headsOfStep.set(step, [before, head]);
-    return head;
+    const metadata = schema && { schema, definition: undefined, keyColumn: step.keyColumn };
+    metadataOfStep.set(step, [before, metadata]);
+    return metadata;
   }
   if (known !== undefined && known[0] === before) return known[1];
   const after =
     "change" in step
       ? headOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
       : { schema: step.rows.schema, definition: undefined, keyColumn: step.keyColumn };
-  headsOfStep.set(step, [before, after]);
+  metadataOfStep.set(step, [before, after]);
   return after;
 }
 
@@ -122,17 +129,20 @@ function headAfterStep(
  * it.
  */
 export function ownValue(state: OwnWrites, key: string, rows: StoredValue): StoredValue {
-  const head = knownOwnHead(state, key);
-  if (head?.definition === undefined || definitionOf(rows) !== undefined) return rows;
-  if (ownValues.get(rows)?.head !== head) {
-    const value = state.tables.checking(key, () => replaceRows(emptyTableOf(head, key), rows, key));
-    ownValues.set(rows, { head, value });
+  const metadata = knownOwnMetadata(state, key);
+  if (metadata?.definition === undefined || definitionOf(rows) !== undefined) return rows;
+  if (ownValues.get(rows)?.metadata !== metadata) {
+    const value = state.tables.checking(key, () => replaceRows(emptyTableOf(metadata, key), rows, key));
+    ownValues.set(rows, { metadata, value });
   }
   return ownValues.get(rows)!.value;
 }
 
 /** Each read of a row needs the value, which is indexed once. */
-const ownValues = new WeakMap<StoredValue, { readonly head: TableMetadata; readonly value: StoredValue }>();
+const ownValues = new WeakMap<
+  StoredValue,
+  { readonly metadata: TableMetadata; readonly value: StoredValue }
+>();
 
 /** The transaction's write, in which a whole value has the definition that the key is known to have. */
 export function ownIntent(state: OwnWrites, key: string): Intent | undefined {

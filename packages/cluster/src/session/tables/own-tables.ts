@@ -12,7 +12,7 @@ import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { applyIntent, type Intent, mergeOf, replacesValue, rowStepOf } from "../write-intent.ts";
-import { emptyTableOf, ownHead, ownIntent } from "./own-metadata.ts";
+import { emptyTableOf, ownIntent, ownMetadata } from "./own-metadata.ts";
 
 /**
  * Checks a change of the definition against the columns of the table, and returns the write to make.
@@ -26,13 +26,13 @@ export async function prepareDefinition(
   change: TableChange,
 ): Promise<() => void> {
   await requireDefinitions(state, key);
-  const head = await ownHead(state, key);
-  const before = head && emptyTableOf(head, key);
+  const metadata = await ownMetadata(state, key);
+  const before = metadata && emptyTableOf(metadata, key);
   if (state.tables.checking(key, () => applyTableChange(before, change, key)) === before) {
     state.tables.noteDefinitionRead(key);
     return () => {};
   }
-  const sent = await supportedChange(state, key, head, change);
+  const sent = await supportedChange(state, key, metadata, change);
   return () => {
     const former = state.writes.get(key);
     const own = ownIntent(state, key);
@@ -49,11 +49,11 @@ export async function prepareDefinition(
 async function supportedChange(
   state: ClusterState,
   key: string,
-  head: TableMetadata | undefined,
+  metadata: TableMetadata | undefined,
   change: TableChange,
 ): Promise<TableChange> {
   if (change.kind !== "define" || change.isStrict !== true) return change;
-  const isNeeded = changesNullability(head?.schema, change);
+  const isNeeded = changesNullability(metadata?.schema, change);
   if (await state.tables.hasVersion(key, NULLABILITY_VERSION, isNeeded)) return change;
   if (!isNeeded) return { ...change, isStrict: undefined };
   throw new ClusterError(

@@ -4,7 +4,7 @@ import { rowPolicy } from "@khonsu/core/transactions";
 import { concatWidening, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { findRow } from "./find-row.ts";
-import { certainOwnHead, ownHead } from "./own-metadata.ts";
+import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
@@ -12,7 +12,7 @@ import { TableOperation } from "./table-operation.ts";
 export function shardBatches(state: ClusterState, scope: number, key: string): BatchAccess {
   const { operations } = state;
   const policy = rowPolicy(state.policy, undefined);
-  const schemaOf = () => certainOwnHead(state, key)!.schema;
+  const schemaOf = () => certainOwnMetadata(state, key)!.schema;
   return {
     defaultKey: policy.keyColumn,
     isLocal: false,
@@ -21,8 +21,8 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     keepsInferredKeys: () => state.supportsTables(key),
     head: () =>
       operations.modify(
-        async () => ownHead(state, key),
-        (head) => head,
+        async () => ownMetadata(state, key),
+        (metadata) => metadata,
       ),
     noteHeadRead: () => {
       if (state.status === "open") state.tables.noteDefinitionRead(key);

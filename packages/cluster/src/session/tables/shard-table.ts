@@ -30,7 +30,7 @@ import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
-import { certainOwnHead, ownHead } from "./own-metadata.ts";
+import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import { TableOperation } from "./table-operation.ts";
 
@@ -48,8 +48,8 @@ const COMPLETED_ROWS_MAX = 4096;
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
   declared(operation, name) {
-    const head = operation.awaited("head", () => ownHead(operation.state, name));
-    return head?.definition === undefined ? undefined : head;
+    const metadata = operation.awaited("metadata", () => ownMetadata(operation.state, name));
+    return metadata?.definition === undefined ? undefined : metadata;
   },
   define(operation, name, change) {
     operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
@@ -81,29 +81,29 @@ export class ShardTable implements TableAccess {
 
   constructor(operation: TableOperation, name: string, keyColumn: string, schema: Schema) {
     const { state } = operation;
-    const head = certainOwnHead(state, name);
+    const metadata = certainOwnMetadata(state, name);
     const actual = operation.schema;
     this.#written = state.writes.get(name);
     this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
-    const union = head === null ? this.buffer?.schemaWith(schema) : undefined;
-    const isExpected = actual === undefined || (head !== null && head?.schema === actual);
+    const union = metadata === null ? this.buffer?.schemaWith(schema) : undefined;
+    const isExpected = actual === undefined || (metadata !== null && metadata?.schema === actual);
     this.table = isExpected
-      ? emptyTable(name, head?.schema ?? union ?? schema, head?.definition, keyColumn)
+      ? emptyTable(name, metadata?.schema ?? union ?? schema, metadata?.definition, keyColumn)
       : emptyTable(name, actual, undefined, keyColumn);
-    this.#wasAbsent = head === undefined;
+    this.#wasAbsent = metadata === undefined;
     this.#operation = operation;
     this.#state = state;
     this.heap = state.host;
     this.#name = name;
-    this.#isKnown = head !== null || actual !== undefined;
+    this.#isKnown = metadata !== null || actual !== undefined;
     this.#holdsEarlierRows = this.#isKnown || union !== undefined;
-    this.#newTableSchema = head ? undefined : schema;
+    this.#newTableSchema = metadata ? undefined : schema;
   }
 
   get exists(): boolean {
     if (!this.#wasAbsent) return true;
     // Under read committed another transaction may have created the table since.
-    return this.#operation.awaited("head", () => ownHead(this.#state, this.#name)) !== undefined;
+    return this.#operation.awaited("metadata", () => ownMetadata(this.#state, this.#name)) !== undefined;
   }
 
   get isCurrent(): boolean {
@@ -132,8 +132,9 @@ export class ShardTable implements TableAccess {
     );
     if (found !== undefined) this.#expect(found.schema);
     // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
-    const head = this.#isKnown ? undefined : certainOwnHead(this.#state, this.#name);
-    if (head?.definition?.indexes.some(({ unique }) => unique)) this.#operation.restartWith(head.schema);
+    const metadata = this.#isKnown ? undefined : certainOwnMetadata(this.#state, this.#name);
+    if (metadata?.definition?.indexes.some(({ unique }) => unique))
+      this.#operation.restartWith(metadata.schema);
     return found?.cells;
   }
 
@@ -234,9 +235,9 @@ export class ShardTable implements TableAccess {
   /** Earlier rows with other columns are converted if that is possible, and else stay a step apart. */
   #startBuffer(policy: ConflictPolicy): void {
     const { table } = this;
-    const head = certainOwnHead(this.#state, this.#name);
-    if (head?.definition !== undefined && !table.isKeyedBy(head.keyColumn!))
-      throw keyMismatch(this.#name, head.definition.key, columnsOfKey(table.keyColumn));
+    const metadata = certainOwnMetadata(this.#state, this.#name);
+    if (metadata?.definition !== undefined && !table.isKeyedBy(metadata.keyColumn!))
+      throw keyMismatch(this.#name, metadata.definition.key, columnsOfKey(table.keyColumn));
     const former = writeToContinue(this.#state, this.#name, table);
     const last = lastRowsOf(former, table.keyColumn);
     const continued = last?.hasColumnsOf(table)
@@ -274,10 +275,10 @@ export class ShardTable implements TableAccess {
       state.tables.range(name, keyColumn, wider, false),
     );
     if (fetched === undefined) return undefined;
-    const { head, rows, version } = fetched;
+    const { metadata, rows, version } = fetched;
     // Under read committed the definition may have changed since the query was built.
-    if (head.definition !== definition) this.#operation.restartWith(head.schema);
-    this.#expect(head.schema);
+    if (metadata.definition !== definition) this.#operation.restartWith(metadata.schema);
+    this.#expect(metadata.schema);
     const found =
       buffer === undefined ? rows : withOwnRows({ table, snapshot: 0, buffer }, index, query, rows);
     if (query.limit === 0) return found;
@@ -348,16 +349,17 @@ export class ShardTable implements TableAccess {
   }
 }
 
-/** The number of rows after the transaction's own writes. @param head the result of `ownHead` */
+/** The number of rows after the transaction's own writes. @param metadata the result of `ownMetadata` */
 export async function ownRowCount(
   state: ClusterState,
   key: string,
-  head: TableMetadata | undefined,
+  metadata: TableMetadata | undefined,
 ): Promise<number | undefined> {
-  const hasRanges = head?.definition !== undefined && isByRow(state.writes.get(key)?.intent, head.keyColumn!);
+  const hasRanges =
+    metadata?.definition !== undefined && isByRow(state.writes.get(key)?.intent, metadata.keyColumn!);
   if (!hasRanges || state.isolation === "read-committed") return (await state.value(key, true))?.numRows;
   return new TableOperation(state).finish((operation) =>
-    new ShardTable(operation, key, head.keyColumn!, head.schema).count(0, WHOLE_TABLE),
+    new ShardTable(operation, key, metadata.keyColumn!, metadata.schema).count(0, WHOLE_TABLE),
   );
 }
 
@@ -376,6 +378,6 @@ export function awaitDefinition(operation: TableOperation, key: string): void {
   operation.awaited("definition", async () => {
     await tables.peek(key);
     // A read of an absent key would give a blind write a baseline.
-    if (isDeclared()) await tables.head(key);
+    if (isDeclared()) await tables.metadata(key);
   });
 }

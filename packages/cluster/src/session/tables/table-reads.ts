@@ -34,8 +34,8 @@ export interface FoundRange {
   readonly rows: readonly CellRow[];
   readonly count: number;
   readonly version: VersionIdentity;
-  /** Under read committed it may be newer than the head that the query was made for. */
-  readonly head: TableMetadata;
+  /** Under read committed it may be newer than the metadata that the query was made for. */
+  readonly metadata: TableMetadata;
 }
 
 /** The part of a transaction's state that table reads use. */
@@ -48,7 +48,7 @@ interface ReadingState {
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
-  fetchNewestHead(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }>;
+  fetchNewestMetadata(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }>;
 }
 
 /** How often a table is read while other transactions keep changing its columns. */
@@ -59,89 +59,94 @@ export class TableReads {
   completedRows = 0;
   readonly #state: ReadingState;
   /** Undefined: the table is absent. */
-  readonly #heads = new Map<string, TableMetadata | undefined>();
+  readonly #metadata = new Map<string, TableMetadata | undefined>();
 
   /** The results of `peek`. They may be newer than the snapshot, so no read uses them. */
-  readonly #peeked = new Map<string, { head: TableMetadata | undefined; at: CommitTimestamp } | undefined>();
+  readonly #peeked = new Map<
+    string,
+    { metadata: TableMetadata | undefined; at: CommitTimestamp } | undefined
+  >();
 
   readonly #rowCounts = new Map<string, number>();
 
-  /** Under read committed, the version of each table whose head was seen first. */
-  #headVersions: Map<string, VersionIdentity> | undefined = undefined;
+  /** Under read committed, the version of each table whose metadata was seen first. */
+  #metadataVersions: Map<string, VersionIdentity> | undefined = undefined;
 
   constructor(state: ReadingState) {
     this.#state = state;
   }
 
-  /** The head if an earlier read has shown it. */
+  /** The metadata if an earlier read has shown it. */
   known(key: string): TableMetadata | undefined {
-    return this.#heads.get(key);
+    return this.#metadata.get(key);
   }
 
-  headVersion(key: string): VersionIdentity | undefined {
-    return this.#headVersions?.get(key);
+  metadataVersion(key: string): VersionIdentity | undefined {
+    return this.#metadataVersions?.get(key);
   }
 
-  /** Whether a read has shown the head, or that the table is absent. */
+  /** Whether a read has shown the metadata, or that the table is absent. */
   isKnown(key: string): boolean {
-    return this.#heads.has(key);
+    return this.#metadata.has(key);
   }
 
-  /** Whether a read or `peek` has shown the head, or that the table is absent. */
+  /** Whether a read or `peek` has shown the metadata, or that the table is absent. */
   hasSeen(key: string): boolean {
-    return this.#heads.has(key) || this.#peeked.has(key);
+    return this.#metadata.has(key) || this.#peeked.has(key);
   }
 
   /** Like `known`, or else the result of `peek`. */
   seen(key: string): TableMetadata | undefined {
-    return this.#heads.has(key) ? this.#heads.get(key) : this.#peeked.get(key)?.head;
+    return this.#metadata.has(key) ? this.#metadata.get(key) : this.#peeked.get(key)?.metadata;
   }
 
-  /** Fetches the head for `seen`. It takes no snapshot, so a blind write still conflicts with nothing. */
+  /** Fetches the metadata for `seen`. It takes no snapshot, so a blind write still conflicts with nothing. */
   async peek(key: string): Promise<void> {
     if (this.hasSeen(key)) return;
-    const hasHeads = await this.hasVersion(key, TABLES_VERSION, false);
-    const response = hasHeads ? await this.#state.fetchNewestHead(key) : undefined;
-    const head = response?.found && headIn(response, decodeRows(response.found).schema);
-    this.#peeked.set(key, response && { head, at: response.at });
+    const hasMetadata = await this.hasVersion(key, TABLES_VERSION, false);
+    const response = hasMetadata ? await this.#state.fetchNewestMetadata(key) : undefined;
+    const metadata = response?.found && metadataIn(response, decodeRows(response.found).schema);
+    this.#peeked.set(key, response && { metadata, at: response.at });
   }
 
-  /** Whether the response has the head that `peek` gave. */
+  /** Whether the response has the metadata that `peek` gave. */
   matchesPeek(response: FoundRows): boolean {
-    const { head } = this.#peeked.get(response.key)!;
+    const { metadata } = this.#peeked.get(response.key)!;
     const schema = response.found && decodeRows(response.found).schema;
-    if (head === undefined || schema === undefined) return head === schema;
+    if (metadata === undefined || schema === undefined) return metadata === schema;
     return (
-      head.keyColumn === response.keyColumn &&
-      (head.definition && encodeDefinition(head.definition)) === response.definition &&
-      areInterchangeable(head.schema, schema)
+      metadata.keyColumn === response.keyColumn &&
+      (metadata.definition && encodeDefinition(metadata.definition)) === response.definition &&
+      areInterchangeable(metadata.schema, schema)
     );
   }
 
-  /** The number of rows when `head` last asked the shard, or else 0. */
+  /** The number of rows when `metadata` last asked the shard, or else 0. */
   knownRowCount(key: string): number {
     return this.#rowCounts.get(key) ?? 0;
   }
 
   /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
-  head(key: string): MaybePromise<TableMetadata | undefined> {
+  metadata(key: string): MaybePromise<TableMetadata | undefined> {
     const isKept =
-      this.#state.isolation !== "read-committed" || this.#heads.get(key)?.definition !== undefined;
-    return isKept && this.#heads.has(key) ? this.#heads.get(key) : this.fetchHead(key);
+      this.#state.isolation !== "read-committed" || this.#metadata.get(key)?.definition !== undefined;
+    return isKept && this.#metadata.has(key) ? this.#metadata.get(key) : this.fetchMetadata(key);
   }
 
-  /** Like `head`, but always asks the shard. */
-  async fetchHead(key: string): Promise<TableMetadata | undefined> {
-    const found = (await this.keepsDefinitions(key)) ? await this.#state.fetchRows(headRead(key)) : undefined;
+  /** Like `metadata`, but always asks the shard. */
+  async fetchMetadata(key: string): Promise<TableMetadata | undefined> {
+    const found = (await this.keepsDefinitions(key))
+      ? await this.#state.fetchRows(metadataRead(key))
+      : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
     const { value } = await this.#state.committed(key, true);
-    const head = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
-    this.#heads.set(key, head);
-    return head;
+    const metadata = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
+    this.#metadata.set(key, metadata);
+    return metadata;
   }
 
-  /** Makes the head that the transaction has seen count as a read, unless it has dropped that table. */
+  /** Makes the metadata that the transaction has seen count as a read, unless it has dropped that table. */
   noteDefinitionRead(key: string): void {
     const state = this.#state;
     const write = state.writes.get(key);
@@ -154,7 +159,7 @@ export class TableReads {
   }
 
   /**
-   * RW-21: a program that catches a refusal has learned something about the head, and may wait for a change.
+   * RW-21: a program that catches a refusal has learned about the metadata, and may wait for a change.
    * Rows that caused it were recorded when they were fetched. Returns the error.
    */
   noteRefusal(key: string, error: unknown): unknown {
@@ -162,7 +167,7 @@ export class TableReads {
     return error;
   }
 
-  /** Runs a check that depends on the head, with `noteRefusal` for its error. */
+  /** Runs a check that depends on the metadata, with `noteRefusal` for its error. */
   checking<T>(key: string, check: () => T): T {
     try {
       return check();
@@ -171,38 +176,38 @@ export class TableReads {
     }
   }
 
-  /** Caches the head that arrived with rows. */
+  /** Caches the metadata that arrived with rows. */
   note(found: FoundCells | FoundRows, schema: Schema): TableMetadata {
     const { key, definition } = found;
-    const known = this.#heads.get(key);
+    const known = this.#metadata.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
     if (known === undefined && this.#state.isolation === "read-committed")
-      this.#headVersions = (this.#headVersions ?? new Map()).set(key, found.version);
+      this.#metadataVersions = (this.#metadataVersions ?? new Map()).set(key, found.version);
     const isSame =
       known?.definition !== undefined &&
       encodeDefinition(known.definition) === definition &&
       doRowsFit(known.schema, schema);
     if (isSame) return known;
-    const head = headIn(found, schema);
-    this.#heads.set(key, head);
-    return head;
+    const metadata = metadataIn(found, schema);
+    this.#metadata.set(key, metadata);
+    return metadata;
   }
 
   /** A committed value with its key and its definition, in a shard that may have declared tables. */
-  async withHead(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
+  async withMetadata(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
     let value = read;
     for (let attempt = 1; value !== undefined; attempt++) {
-      const head = await this.head(key);
-      // Under read committed the rows and the head may come from different versions.
+      const metadata = await this.metadata(key);
+      // Under read committed the rows and the metadata may come from different versions.
       const isChanged =
         this.#state.isolation === "read-committed" &&
-        head?.keyColumn !== undefined &&
-        namesOf(head) !== namesOf(value);
+        metadata?.keyColumn !== undefined &&
+        namesOf(metadata) !== namesOf(value);
       if (!isChanged || attempt === ATTEMPTS_MAX) break;
-      this.#heads.delete(key);
+      this.#metadata.delete(key);
       ({ value } = await this.#state.committed(key, true));
     }
-    const { definition, keyColumn } = this.#heads.get(key) ?? {};
+    const { definition, keyColumn } = this.#metadata.get(key) ?? {};
     if (value === undefined || (definition ?? keyColumn) === undefined) return value;
     let table = declaredValues.get(value);
     if (table === undefined) {
@@ -232,16 +237,16 @@ export class TableReads {
     };
     return andThen(this.#state.fetchCells(read), (response) => {
       const { found, count = found?.rows.length ?? 0, version } = response;
-      return found && { rows: found.rows, count, version, head: this.note(response, found.schema) };
+      return found && { rows: found.rows, count, version, metadata: this.note(response, found.schema) };
     });
   }
 
   /** The number of rows, as a read of the whole table that fetches none. */
   async count(key: string): Promise<number | undefined> {
-    const head = await this.head(key);
-    if (head?.definition === undefined) return undefined;
-    const found = await this.range(key, head.keyColumn!, WHOLE_TABLE, true);
-    if (found !== undefined) this.#state.reads.rows.addQuery(key, head.keyColumn!, WHOLE_TABLE_QUERY);
+    const metadata = await this.metadata(key);
+    if (metadata?.definition === undefined) return undefined;
+    const found = await this.range(key, metadata.keyColumn!, WHOLE_TABLE, true);
+    if (found !== undefined) this.#state.reads.rows.addQuery(key, metadata.keyColumn!, WHOLE_TABLE_QUERY);
     return found?.count;
   }
 
@@ -284,7 +289,7 @@ export class TableReads {
 }
 
 /** Asks for the columns and the definition of a table. */
-export function headRead(key: string): RowsRead {
+export function metadataRead(key: string): RowsRead {
   return { key, keyColumn: "", rows: [], query: "" };
 }
 
@@ -303,7 +308,7 @@ function definitionIn(text: string): TableDefinition {
   return definitions.get(text)!;
 }
 
-function headIn({ definition, keyColumn }: FoundCells | FoundRows, schema: Schema): TableMetadata {
+function metadataIn({ definition, keyColumn }: FoundCells | FoundRows, schema: Schema): TableMetadata {
   return {
     schema,
     definition: definition === undefined ? undefined : definitionIn(definition),

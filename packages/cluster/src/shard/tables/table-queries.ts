@@ -23,18 +23,18 @@ export function runTableQuery(
   value: ShardValue,
   { key, keyColumn, query, isCountOnly }: RowsRead,
 ): QueryResult {
-  const head = { definition: value.definition, keyColumn: value.keyColumn };
+  const metadata = { definition: value.definition, keyColumn: value.keyColumn };
   try {
     const rows = value.decode();
     const none = () => encodedColumnsOf(rows.schema);
-    if (query === "") return { ...head, found: none(), count: rows.numRows };
+    if (query === "") return { ...metadata, found: none(), count: rows.numRows };
     const table = tableBy(rows, value.definition === undefined ? keyColumn : value.keyColumn!, key);
     const range = decodeQuery(query!);
-    if (isCountOnly === true) return { ...head, found: none(), count: table.count(range, key) };
+    if (isCountOnly === true) return { ...metadata, found: none(), count: table.count(range, key) };
     const selected = table.select(range, key);
-    return { ...head, found: encodeFound(selected, rows.schema), count: selected.numRows };
+    return { ...metadata, found: encodeFound(selected, rows.schema), count: selected.numRows };
   } catch (error) {
-    if (error instanceof RowError || isKhonsuError(error)) return { ...head, found: undefined };
+    if (error instanceof RowError || isKhonsuError(error)) return { ...metadata, found: undefined };
     throw error;
   }
 }
