@@ -65,10 +65,22 @@ export type Api<A extends AppType> = {
     : never;
 };
 
+/** AP-26: whether the newest results of the client's subscriptions include a mutation. */
+export type Effects = "absent" | "shown" | "unknown";
+
+export interface ChannelCall {
+  readonly reply: Promise<string>;
+  readonly effects: Effects;
+  /** The error behind `KHONSU_FUNCTION_FAILED`, if the function runs in this process. */
+  readonly cause?: unknown;
+}
+
+/** The promise of a call has its `ChannelCall` under this key. `@khonsu/react` reads the effects. */
+const CHANNEL_CALL = Symbol.for("khonsu.call");
+
 /** The way from a caller to the app. */
 export interface Channel {
-  /** Resolves with the reply. */
-  readonly call: (name: string, args: string | undefined) => Promise<string>;
+  readonly call: (name: string, args: string | undefined) => ChannelCall;
   readonly watch: Watch;
 }
 
@@ -96,13 +108,23 @@ function methodOf(
   name: string,
   { call, watch }: Channel,
 ): Subscribable<unknown, unknown> & Pageable<object, unknown> {
-  const method = async (args: unknown) =>
-    resultOf(await call(name, args === undefined ? args : toJson(args)));
+  const method = (args: unknown): Promise<unknown> => {
+    try {
+      const open = call(name, args === undefined ? args : toJson(args));
+      const result: Promise<unknown> & { [CHANNEL_CALL]?: ChannelCall } = open.reply.then((reply) =>
+        resultOf(reply, open.cause),
+      );
+      result[CHANNEL_CALL] = open;
+      return result;
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  };
   return Object.assign(method, {
     subscribe: (args, listener) =>
       watchParts(watch, { name, parts: [args === undefined ? "" : toJson(args)] }, (state) =>
         listener(state.status === "ready" ? { ...state, data: state.data[0] } : state),
-      ),
+      ).stop,
     subscribePages: (args, pageSize, listener) => new PageList(watch, name, args, pageSize, listener),
   } satisfies ReturnType<typeof methodOf>);
 }

@@ -2,8 +2,8 @@
 
 export type { Api, AppType, Method, Pageable, Query, Subscribable } from "./api.ts";
 export { type ConnectAppOptions, type ConnectedApp, connectApp } from "./connect-app.ts";
-export type { TokenSource } from "./connection/app-client.ts";
 export type { AppSocket } from "./connection/link.ts";
+export type { TokenSource } from "./connection/tokens.ts";
 export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";
 export type { PagedRows, PageRange, PageSubscription } from "./live/page-list.ts";
 export type { QueryState } from "./live/query-state.ts";

@@ -1,16 +1,18 @@
 /** Calls the app of a cluster over a WebSocket, from a browser or from Node. */
 import { systemRuntime } from "@khonsu/core";
 import { type Api, type AppType, apiOf } from "./api.ts";
-import { AppClient, invalid, type TokenSource } from "./connection/app-client.ts";
+import { AppClient } from "./connection/app-client.ts";
 import { HandshakeCheck } from "./connection/handshake-check.ts";
 import type { AppSocket } from "./connection/link.ts";
+import { invalid, type TokenSource } from "./connection/tokens.ts";
 
 export interface ConnectAppOptions {
   /** Nodes that run the app, as HTTP or HTTPS URLs, or as "host:port" without TLS. */
   readonly addresses: readonly string[];
   /**
    * A user's JSON Web Token, or a client's token. A function is asked before each call, and every five
-   * seconds while there are subscriptions, so it should remember its token. Default: none.
+   * seconds while there are subscriptions, so it should remember its token. It is asked again if it fails or
+   * hangs. Default: none.
    */
   readonly token?: TokenSource;
   /** The time for all attempts of a call, in milliseconds. Default: 30,000. */
@@ -28,7 +30,8 @@ export type ConnectedApp<A extends AppType> = Api<A> & {
 /**
  * Returns an object with a method for each function of the app. All calls share one connection, which opens
  * when it is needed and closes after about ten seconds without use. After a failure a call is sent again,
- * also to other nodes, and is still applied at most once.
+ * also to other nodes, and is still applied at most once. Mutations on one route are applied in the order of
+ * their calls.
  *
  * @example
  * ```ts

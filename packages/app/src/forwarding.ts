@@ -7,6 +7,8 @@ import type { Runtime } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import type { AppFunction } from "./definition.ts";
 import { IN_DOUBT } from "./execution/call.ts";
+import type { Position } from "./order/position.ts";
+import { ReceivedPositions } from "./order/received-positions.ts";
 import { errorCodeOf, isRefusal } from "./reply.ts";
 import { routeFor } from "./route.ts";
 import type { CallRequest, RunningApp } from "./running-app.ts";
@@ -14,6 +16,9 @@ import type { CallRequest, RunningApp } from "./running-app.ts";
 export interface ForwardedCall extends CallRequest {
   /** How many nodes have passed the call on. Default: 0. */
   readonly hops?: number;
+  /** AP-23: the id of the call's position on the sending node, and that of its predecessor's. */
+  readonly positionId?: string | undefined;
+  readonly afterId?: string | undefined;
 }
 
 export interface ForwardingOptions {
@@ -38,21 +43,49 @@ const FORWARDED_MAX = 4096;
 
 export class Forwarder {
   readonly #options: ForwardingOptions;
+  readonly #received: ReceivedPositions;
+  /** Keeps the ids of positions apart from those of other processes. */
+  readonly #idPrefix: string;
+  #positionCount = 0;
   #openCount = 0;
 
   constructor(options: ForwardingOptions) {
     this.#options = options;
+    this.#received = new ReceivedPositions(options.runtime);
+    this.#idPrefix = `${Math.floor(options.runtime.random() * 2 ** 52).toString(36)}.`;
   }
 
-  /** Resolves with the reply of the leader, or else with that of `local`. Never rejects. */
-  respond(call: ForwardedCall, definition: AppFunction | undefined, local: RunningApp): Promise<string> {
+  /**
+   * Resolves with the reply of the leader, or else with that of `local`. Never rejects.
+   * @param position the caller ends it with the reply
+   */
+  respond(
+    call: ForwardedCall,
+    definition: AppFunction | undefined,
+    local: RunningApp,
+    position?: Position,
+  ): Promise<string> {
     const { nodeOf, self } = this.#options;
     if (definition === undefined || (call.hops ?? 0) >= HOPS_MAX || this.#openCount >= FORWARDED_MAX)
-      return local.respond(call);
+      return local.serve(call, position);
     const route = routeFor(definition.route, call.args);
     const to = nodeOf(route);
-    if (to === self) return local.respond(call);
-    return this.#forward(call, definition.kind === "query", route, to, local);
+    if (to === self) return local.serve(call, position);
+    return this.#forward(call, definition.kind === "query", route, to, local, position);
+  }
+
+  /** Like `respond`, for a call from another node. Declines it if its predecessor has not come this way. */
+  async respondToPeer(
+    call: ForwardedCall,
+    definition: AppFunction,
+    local: RunningApp,
+  ): Promise<string | undefined> {
+    if (call.positionId === undefined) return this.respond(call, definition, local);
+    const position = this.#received.add(call.positionId, call.afterId);
+    if (position === undefined) return undefined;
+    const reply = await this.respond(call, definition, local, position);
+    position.end(reply, true);
+    return reply;
   }
 
   async #forward(
@@ -61,6 +94,7 @@ export class Forwarder {
     route: string,
     known: number | undefined,
     local: RunningApp,
+    position: Position | undefined,
   ): Promise<string> {
     const isRepeatable = isQuery || call.id !== undefined;
     let mayBeApplied = false;
@@ -69,7 +103,9 @@ export class Forwarder {
     let to = known ?? (await this.#leaderBesides(undefined, route));
     for (let isFirst = true; to !== undefined && to !== this.#options.self; isFirst = false) {
       try {
-        reply = await this.#send(call, to, isRepeatable ? route : undefined);
+        const leader = to;
+        const send = () => this.#send(call, leader, isRepeatable ? route : undefined, position);
+        reply = await (position === undefined ? send() : position.sendTo(to, send));
         break;
       } catch (error) {
         // A handler fails only before it runs the call, for example on a node of an earlier release.
@@ -80,7 +116,7 @@ export class Forwarder {
       }
     }
     this.#openCount--;
-    if (reply === "") reply = await local.respond(call);
+    if (reply === "") reply = await local.serve(call, position);
     else local.expectConfirmation(call, reply);
     // AP-10: the caller would conclude from a refusal that the call was not applied.
     return mayBeApplied && isRefusal(errorCodeOf(reply)) ? IN_DOUBT : reply;
@@ -98,7 +134,12 @@ export class Forwarder {
   }
 
   /** @param route if given, the request is abandoned once `to` no longer leads it */
-  #send({ name, args, caller, id, hops = 0 }: ForwardedCall, to: number, route: string | undefined) {
+  #send(
+    { name, args, caller, id, hops = 0 }: ForwardedCall,
+    to: number,
+    route: string | undefined,
+    position: Position | undefined,
+  ) {
     const { nodeOf, runtime, send } = this.#options;
     return new Promise<string>((resolve, reject) => {
       let checksWithout = 0;
@@ -110,7 +151,9 @@ export class Forwarder {
           cancel = runtime.schedule(LEADER_CHECK_MS, checkLeader);
         else reject(new Error(`Node ${to} no longer leads`));
       };
-      const call: ForwardedCall = { name, args, caller, id, hops: hops + 1 };
+      if (position !== undefined) position.id ??= this.#idPrefix + this.#positionCount++;
+      const [positionId, afterId] = [position?.id, position?.previous?.id];
+      const call: ForwardedCall = { name, args, caller, id, hops: hops + 1, positionId, afterId };
       const sent = send(to, JSON.stringify(call));
       let cancel = route === undefined ? undefined : runtime.schedule(LEADER_CHECK_MS, checkLeader);
       sent.then(

@@ -1,8 +1,11 @@
 /** `@khonsu/app/internal`: what the node and its commands use. It may change in any release. */
 
 export { isFunctionName } from "./api.ts";
+export { CALL_ID_HEADER, overHttp } from "./connection/http-connection.ts";
 export {
   Fields,
+  HELLO,
+  HELLO_RESPONSE,
   isLargerThan,
   MESSAGE_LENGTH_MAX,
   OTHER_USER,
@@ -14,10 +17,13 @@ export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts"
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";
+export { ClientSubscriptions, type RoundSink } from "./live/client-subscriptions.ts";
 export type { QuerySource } from "./live/query-source.ts";
-export { Subscription } from "./live/subscription.ts";
-export { Subscriptions } from "./live/subscriptions.ts";
-export type { WatchRequest } from "./live/watch.ts";
-export { errorCodeOf, errorReply, refusal } from "./reply.ts";
-export { CALL_ID_HEADER, Resender } from "./resend.ts";
+export type { WatchListener, WatchRequest } from "./live/watch.ts";
+export type { Attempt, AttemptListener, Connection } from "./open-call.ts";
+export { ClientOrder } from "./order/client-order.ts";
+export type { Position } from "./order/position.ts";
+export { errorCodeOf, errorReply, mayBeResent, OUT_OF_ORDER, refusal } from "./reply.ts";
+export { Resender } from "./resend.ts";
+export { routeFor } from "./route.ts";
 export { deployApp } from "./running-app.ts";

@@ -1,6 +1,7 @@
 /** The limits of a running app, and its view of the platform. */
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { CallError } from "./errors.ts";
+import { type NextTurn, nextTurnOf } from "./next-turn.ts";
 
 export interface AppLimits {
   /** How long a call may wait for its batch, and then how long it may run, in ms. Default: 10,000. */
@@ -19,6 +20,8 @@ export interface AppLimits {
   readonly batchMs: number;
   /** A call whose reads delay its batch for this many milliseconds runs alone. Default: 250. */
   readonly stallMs: number;
+  /** How long a mutation that awaits its own promises delays its client's next, in ms. Default: 1,000. */
+  readonly holdMs: number;
   /** A body that runs for this many milliseconds is reported as slow. Default: 100. */
   readonly slowMs: number;
   /** How long after the time in its id the outcome of a call is kept, in milliseconds. Default: 120,000. */
@@ -49,8 +52,7 @@ export interface Environment {
   readonly runtime: Runtime;
   readonly wallClock: () => number;
   readonly onEvent: (event: AppEvent) => void;
-  /** Calls `run` once all pending promise jobs have run. The returned function cancels that. */
-  readonly nextTurn: (run: () => void) => () => void;
+  readonly nextTurn: NextTurn;
 }
 
 const MIB = 2 ** 20;
@@ -63,6 +65,7 @@ const DEFAULT_LIMITS: AppLimits = {
   batchBytesMax: MIB,
   batchMs: 20,
   stallMs: 250,
+  holdMs: 1000,
   slowMs: 100,
   retentionMs: 120_000,
 };
@@ -78,15 +81,7 @@ export function environmentOf(options: StartAppOptions): Environment {
       `${name} is not a limit with a positive whole number: ${value}`,
     );
   }
-  // A timer would add a millisecond to every batch.
-  const hasImmediates = runtime === systemRuntime && typeof setImmediate === "function";
-  const nextTurn = hasImmediates ? immediately : (run: () => void) => runtime.schedule(0, run);
-  return { limits, runtime, wallClock, onEvent, nextTurn };
-}
-
-function immediately(run: () => void): () => void {
-  const immediate = setImmediate(run);
-  return () => clearImmediate(immediate);
+  return { limits, runtime, wallClock, onEvent, nextTurn: nextTurnOf(runtime) };
 }
 
 function printError(event: AppEvent): void {

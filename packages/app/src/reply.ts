@@ -45,13 +45,34 @@ export function isRefusal(code: string | undefined): boolean {
   return code !== undefined && REFUSALS.includes(code);
 }
 
+const TEMPORARY: readonly unknown[] = [
+  "KHONSU_FUNCTION_UNKNOWN",
+  "KHONSU_UNAUTHENTICATED",
+  "KHONSU_OVERLOADED",
+  "KHONSU_UNAVAILABLE",
+  "KHONSU_OUTCOME_EXPIRED",
+  "KHONSU_IN_DOUBT",
+];
+
+/** Whether a client may send the call again after a reply with this code. */
+export function mayBeResent(code: string | undefined): boolean {
+  return code !== undefined && TEMPORARY.includes(code);
+}
+
+/** AP-24: the reply to a mutation that would overtake one that the client may send again. */
+export const OUT_OF_ORDER =
+  '{"error":{"code":"KHONSU_UNAVAILABLE","message":"An earlier call of this client has to be sent again first"}}';
+
 /** Whether a response body is a reply, rather than the page of a proxy. */
 export function isReply(text: string): boolean {
   return text.startsWith('{"result":') || text.startsWith('{"error":{"code":"');
 }
 
-/** @throws AppError, CallError */
-export function resultOf(reply: string): unknown {
+/**
+ * @param cause of a `KHONSU_FUNCTION_FAILED`
+ * @throws AppError, CallError
+ */
+export function resultOf(reply: string, cause?: unknown): unknown {
   // The envelope is decoded apart, so that it does not count as a level of the result.
   if (reply.startsWith('{"result":'))
     return fromJson(reply.slice('{"result":'.length, reply.lastIndexOf("}")));
@@ -59,6 +80,11 @@ export function resultOf(reply: string): unknown {
     reply.slice('{"error":'.length, reply.lastIndexOf("}")),
   ) as NonNullable<Decoded["error"]>;
   throw code.startsWith("KHONSU_")
-    ? new CallError(code as CallErrorCode, message, data)
+    ? new CallError(
+        code as CallErrorCode,
+        message,
+        data,
+        code === "KHONSU_FUNCTION_FAILED" ? cause : undefined,
+      )
     : new AppError(code, message, data);
 }

@@ -2,7 +2,7 @@
 
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
-import type { Api } from "./api.ts";
+import { type Api, apiOf } from "./api.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
@@ -14,9 +14,10 @@ import { MutationQueue } from "./execution/mutation-queue.ts";
 import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
 import { frozenUser } from "./frozen-user.ts";
-import { localApi } from "./live/local-api.ts";
+import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
+import type { Position } from "./order/position.ts";
 import { errorCodeOf, errorReply, refusal } from "./reply.ts";
 import { routeFor } from "./route.ts";
 
@@ -35,7 +36,8 @@ const FUTURE_MS = 60_000;
 const OVERLOADED = refusal("KHONSU_OVERLOADED", "Too many calls are open");
 
 /**
- * Declares the app's tables in the store, runs its new migrations, and then serves calls.
+ * Declares the app's tables in the store, runs its new migrations, and then serves calls. If a migration
+ * fails, those before it stay committed.
  *
  * @example
  * ```ts
@@ -53,7 +55,7 @@ export async function startApp<A extends App>(
 ): Promise<RunningApp<A>> {
   const release = app.hold?.();
   try {
-    const running = await deployApp(app, store, options, {});
+    const running = await deployApp(app, store, options, { keepsProgress: true });
     running.onClosed = release;
     return running;
   } catch (error) {
@@ -111,7 +113,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#confirmations = new Confirmations(store, environment);
   }
 
-  /** Calls as this user. Arguments and results are copied as they would be over a network. */
+  /**
+   * Returns a client for this user, whose mutations keep their order. Arguments and results are copied as
+   * they would be over a network.
+   */
   as({ id, issuer = "", claims = {} }: Pick<User, "id"> & Partial<User>): Api<A> {
     return this.#apiOf({ kind: "user", user: frozenUser({ id, issuer, claims }) });
   }
@@ -120,7 +125,16 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
    * Serves a call for a server of your own, which has authenticated the caller. Resolves with the JSON of
    * `{ result }` or `{ error }`, which is safe to send to the caller. Never rejects.
    */
-  async respond(request: CallRequest): Promise<string> {
+  respond(request: CallRequest): Promise<string> {
+    return this.serve(request, undefined);
+  }
+
+  /** Like `respond`. The caller ends the position with the reply. @internal */
+  async serve(
+    request: CallRequest,
+    position: Position | undefined,
+    onFailure?: Call["onFailure"],
+  ): Promise<string> {
     const { limits } = this.#environment;
     const bytes = request.args?.length ?? 0;
     if (this.#openCalls >= limits.openCallsMax || this.#openBytes + bytes > limits.openBytesMax)
@@ -129,13 +143,18 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#openBytes += bytes;
     try {
       const taken = this.#admit(request);
-      const reply = await this.#run(request, taken instanceof Promise ? await taken : taken);
+      const reply = await this.#run(
+        request,
+        taken instanceof Promise ? await taken : taken,
+        position,
+        onFailure,
+      );
       this.expectConfirmation(request, reply);
       return reply;
     } catch (error) {
       return error instanceof CallError
         ? errorReply(error)
-        : failureReply(request.name, error, this.#environment);
+        : failureReply({ name: request.name, onFailure }, error, this.#environment);
     } finally {
       this.#openCalls--;
       this.#openBytes -= bytes;
@@ -192,15 +211,30 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     }
   }
 
-  #run(request: CallRequest, takeArguments: Call["takeArguments"]): MaybePromise<string> {
+  #run(
+    request: CallRequest,
+    takeArguments: Call["takeArguments"],
+    position: Position | undefined,
+    onFailure: Call["onFailure"],
+  ): MaybePromise<string> {
     const { name, caller, id } = request;
     const definition = this.#functionOf(name);
     const user = caller.kind === "user" ? caller.user : undefined;
     const start = (outcome: OutcomeKey | undefined) => {
       if (this.#isClosed) return UNAVAILABLE;
-      const call: Call = { name, definition, tables: this.#app.tables, user, takeArguments, outcome };
+      const call: Call = {
+        name,
+        definition,
+        tables: this.#app.tables,
+        user,
+        takeArguments,
+        outcome,
+        position,
+        onFailure,
+      };
       if (definition.kind === "query") return this.#alone.run(call);
-      return this.#queueOf(outcome?.route ?? routeFor(definition.route, request.args)).add(call);
+      const queue = this.#queueOf(outcome?.route ?? routeFor(definition.route, request.args));
+      return position === undefined ? queue.add(call) : position.sendTo(queue, () => queue.add(call));
     };
     if (id === undefined || definition.kind === "query" || this.#isClosed) return start(undefined);
     const now = this.#environment.wallClock();
@@ -248,7 +282,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   }
 
   #apiOf(caller: Caller): Api<A> {
-    return localApi(this.queries, caller, (name, args) => this.respond({ name, args, caller }));
+    return apiOf(new LocalChannel(this, caller));
   }
 }
 

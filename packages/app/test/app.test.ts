@@ -2,7 +2,7 @@
 import { runInNewContext } from "node:vm";
 import { Khonsu, rowType } from "@khonsu/core";
 import { Int32, Utf8 } from "apache-arrow";
-import { describe, expect, expectTypeOf, test } from "vitest";
+import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import {
   type Api,
@@ -169,4 +169,36 @@ test("a validator's promise of another realm is awaited, so its refusal counts",
     caller: { kind: "user", user: { id: "ann", issuer: "", claims: {} } },
   });
   expect(reply).toContain("KHONSU_INVALID_ARGUMENTS");
+});
+
+test("a call or subscription that fails has the function's error as its cause, but its reply does not", async () => {
+  await using db = await Khonsu.open();
+  const cause = new Error("a secret");
+  await using running = await startApp(
+    bank(() => Promise.reject(cause)),
+    db,
+    { onEvent() {} },
+  );
+  const failure = { code: "KHONSU_FUNCTION_FAILED", cause };
+  await expect(running.anonymous.perform(0)).rejects.toMatchObject(failure);
+  await expect(running.anonymous.inspect(0)).rejects.toMatchObject(failure);
+  const state = await new Promise((resolve) => running.anonymous.inspect.subscribe(0, resolve));
+  expect(state).toMatchObject({ error: failure });
+  expect(await running.respond({ name: "perform", args: "0", caller: { kind: "anonymous" } })).not.toMatch(
+    /secret/,
+  );
+});
+
+test("under fake timers, calls end and the subscriptions of their client show them", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await using db = await Khonsu.open();
+  await using running = await startApp(
+    bank(({ tx }) => tx.savepoint("alone")),
+    db,
+  );
+  const [ann, seen] = [running.as({ id: "ann" }), [] as unknown[]];
+  ann.balance.subscribe(undefined, ({ data }) => seen.push(data));
+  expect(await Promise.all([ann.add(1), ann.perform(0), ann.add(2)])).toEqual([1, undefined, 3]);
+  expect(seen.at(-1)).toBe(3);
 });

@@ -99,10 +99,19 @@ describe.each(STORES)("on %s", (_, open) => {
   ])("a deployment changes nothing if a migration %s", async (_, type, steps, reason) => {
     await using subject = await seeded();
     const refused = version(type, { seed, ...steps }, { added: Plain });
-    await expect(start(refused, subject)).rejects.toThrow(reason);
-    expect(await ordersIn(subject)).toEqual(["id note", "1 a", "2 b"]);
     const { runtime, store } = subject;
+    await expect(runtime.settle(deployApp(refused, store, { runtime }, {}))).rejects.toThrow(reason);
+    expect(await ordersIn(subject)).toEqual(["id note", "1 a", "2 b"]);
     expect(await runtime.settle(store.transact((tx) => tx.has("added")))).toBe(false);
+  });
+
+  test("startApp keeps the migrations before one that fails, and changes nothing if the first does", async () => {
+    await using subject = await seeded();
+    await expect(start(version(Unique, { seed, fail }), subject)).rejects.toThrow("a mistake");
+    expect(await ordersIn(subject)).toEqual(["id note", "1 a", "2 b"]);
+    const add = ({ orders }: Context) => orders.insert({ id: 3, note: "c" });
+    await expect(start(version(Unique, { seed, add, fail }), subject)).rejects.toThrow("a mistake");
+    expect(await ordersIn(subject)).toEqual(["id note (note)!", "1 a", "2 b", "3 c"]);
   });
 
   const twin = ({ orders }: Context) => orders.insert({ id: 3, note: "a" });

@@ -3,9 +3,11 @@ import { KeyedTable, rowType } from "@khonsu/core";
 import { Utf8 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import { newCallId } from "../src/call-id.ts";
+import { overHttp } from "../src/connection/http-connection.ts";
 import { type Caller, type RunningApp, startApp } from "../src/index.ts";
+import type { Attempt } from "../src/open-call.ts";
 import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
-import { type Attempt, Resender } from "../src/resend.ts";
+import { Resender } from "../src/resend.ts";
 import { add, type Body, bank } from "./bank.ts";
 import { embedded, resultsOf, STORES, start, wallClockOf } from "./stores.ts";
 
@@ -260,12 +262,13 @@ describe("a client", () => {
     const { runtime } = subject;
     const attempts: Attempt[] = [];
     const wallClock = () => wallClockOf(subject);
-    const resender = new Resender({ addresses: ["a", "b"], timeoutMs: 2000, runtime, wallClock });
-    const call = resender.call("add", "1", async (attempt) => {
+    const connect = overHttp(async (attempt) => {
       const reply = replies[Math.min(attempts.push(attempt), replies.length) - 1]!;
       if (reply instanceof Error) throw reply;
       return { status: 200, text: reply };
     });
+    const resender = new Resender({ addresses: ["a", "b"], timeoutMs: 2000, runtime, wallClock }, connect);
+    const call = resender.call("add", "1").reply;
     const result = await runtime.settle(call.then(resultOf).catch((error) => error.code));
     return { result, attempts, idCount: new Set(attempts.map(({ id }) => id)).size };
   }
@@ -284,7 +287,8 @@ describe("a client", () => {
   test.each([
     ["KHONSU_UNAVAILABLE", [refused]],
     ["KHONSU_UNAUTHENTICATED", [refused, denied]],
-    ["KHONSU_OVERLOADED", [refusal("KHONSU_OVERLOADED", ""), done]],
+    ["KHONSU_OVERLOADED", [refusal("KHONSU_OVERLOADED", "")]],
+    [1, [refusal("KHONSU_OVERLOADED", ""), done]],
     ["KHONSU_FUNCTION_UNKNOWN", [unknown, unknown, done]],
     [1, [unknown, done]],
     ["KHONSU_IN_DOUBT", [lost, refused]],

@@ -1,53 +1,14 @@
 /** AP-19, AP-21, AP-22: a client's subscriptions, against nodes that the test plays. */
 import { expect, test } from "vitest";
-import { VirtualRuntime } from "../../testkit/src/simulator/cluster/virtual-runtime.ts";
-import { Prng } from "../../testkit/src/simulator/prng.ts";
-import { AppClient } from "../src/connection/app-client.ts";
-import type { AppSocket } from "../src/connection/link.ts";
+import type { TokenSource } from "../src/client.ts";
 import { watchParts } from "../src/live/query-state.ts";
 import { refusal } from "../src/reply.ts";
+import { fakeNodes, tokenOf } from "./fake-node.ts";
 
-class FakeSocket extends EventTarget {
-  binaryType = "";
-  readonly items: string[] = [];
-  readonly url: string;
-  isClosed = false;
-
-  constructor(url: string) {
-    super();
-    this.url = url;
-    queueMicrotask(() => this.dispatchEvent(new Event("open")));
-  }
-
-  send(message: string): void {
-    this.items.push(...message.split("\n"));
-  }
-
-  close(): void {
-    this.isClosed = true;
-  }
-
-  /** Responds to the last item of a kind. */
-  respond(to: "call" | "watch", kind: string, reply: string): void {
-    const number = this.items.findLast((item) => item.startsWith(to))!.split(" ")[1];
-    this.dispatchEvent(new MessageEvent("message", { data: Buffer.from(`${kind} ${number} ${reply}`) }));
-  }
-}
-
-async function open(token?: () => string, addresses = ["http://a", "http://b"]) {
-  const runtime = new VirtualRuntime(new Prng(1));
-  const sockets: FakeSocket[] = [];
-  const webSocket = (url: string) => sockets[sockets.push(new FakeSocket(url)) - 1] as unknown as AppSocket;
-  const client = new AppClient({
-    addresses,
-    runtime,
-    timeoutMs: 30_000,
-    token,
-    wallClock: () => 0,
-    webSocket,
-  });
+async function open(token?: TokenSource, addresses?: string[]) {
+  const { client, runtime, sockets } = fakeNodes(token, addresses);
   const seen: unknown[] = [];
-  const stop = watchParts(client.watch, { name: "count", parts: [""] }, ({ connected, data, status }) =>
+  const { stop } = watchParts(client.watch, { name: "count", parts: [""] }, ({ connected, data, status }) =>
     seen.push(connected ? (data?.[0] ?? status) : "disconnected"),
   );
   await runtime.elapse(1);
@@ -57,7 +18,7 @@ async function open(token?: () => string, addresses = ["http://a", "http://b"]) 
 
 test("a reply from another node waits until the subscriptions have moved there", async () => {
   const { client, runtime, seen, sockets } = await open();
-  const call = client.call("add", undefined).then(() => seen.push("resolved"));
+  const call = client.call("add", undefined).reply.then(() => seen.push("resolved"));
   await runtime.elapse(1);
   sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAVAILABLE", ""));
   await runtime.elapse(100);
@@ -72,7 +33,7 @@ test.each([refusal("KHONSU_UNAVAILABLE", ""), '{"error":{"message":"","code":"KH
   "after the reply %s a call gets a new connection, which may lead to another node",
   async (reply) => {
     const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
-    const call = client.call("add", undefined);
+    const call = client.call("add", undefined).reply;
     for (let second = 0; second < 7 && sockets.length === 1; second++) {
       await runtime.elapse(1);
       sockets[0]!.respond("call", "reply", reply);
@@ -88,9 +49,9 @@ test.each([refusal("KHONSU_UNAVAILABLE", ""), '{"error":{"message":"","code":"KH
 
 test("late replies on a replaced connection do not restart the subscriptions", async () => {
   const { client, runtime, sockets } = await open(undefined, ["http://balancer"]);
-  const late = client.call("add", undefined);
+  const late = client.call("add", undefined).reply;
   await runtime.elapse(5500);
-  const failed = client.call("add", undefined);
+  const failed = client.call("add", undefined).reply;
   await runtime.elapse(1);
   sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAVAILABLE", ""));
   await runtime.elapse(100);
@@ -140,7 +101,7 @@ test("a subscription whose token was renewed too late starts again, but not twic
 test("a reply waits for a subscription that starts again with a renewed token", async () => {
   let token = "first";
   const { client, runtime, seen, sockets } = await open(() => token);
-  const call = client.call("add", undefined).then(() => seen.push("resolved"));
+  const call = client.call("add", undefined).reply.then(() => seen.push("resolved"));
   await runtime.elapse(1);
   token = "second";
   sockets[0]!.respond("watch", "end", refusal("KHONSU_UNAUTHENTICATED", ""));
@@ -149,4 +110,62 @@ test("a reply waits for a subscription that starts again with a renewed token", 
   sockets[0]!.respond("watch", "value", '{"result":1}');
   await runtime.settle(call);
   expect(seen).toEqual([0, 1, "resolved"]);
+});
+
+test.each([
+  ["KHONSU_UNAUTHENTICATED", tokenOf("ann", 2), 1],
+  ["KHONSU_FUNCTION_UNKNOWN", tokenOf("ann", 1), 2],
+  ["KHONSU_INVALID_ARGUMENTS", tokenOf("ann", 1), 2],
+])(
+  "a subscription shows %s, and continues after a fresh token or a rollback",
+  async (code, next, attempts) => {
+    let token = tokenOf("ann", 1);
+    const { runtime, seen, sockets } = await open(() => token);
+    const [node] = sockets;
+    for (const _ of [1, 2]) {
+      node!.respond("watch", "end", refusal(code as never, ""));
+      await runtime.elapse(attempts === 1 ? 4000 : 2600);
+    }
+    expect(node!.names("watch").length).toBe(attempts);
+    node!.respond("watch", "end", refusal(code as never, ""));
+    token = next;
+    await runtime.elapse(5000);
+    node!.respond("watch", "value", '{"result":1}');
+    expect(seen).toEqual([0, "error", 1]);
+  },
+);
+
+test("a subscription shows nothing to another user, and continues when its own returns", async () => {
+  let token = tokenOf("ann", 1);
+  const { runtime, seen, sockets } = await open(() => token);
+  for (const user of ["bob", "ann"]) {
+    token = tokenOf(user, 2);
+    await runtime.elapse(5000);
+    sockets[0]!.respond("watch", "value", `{"result":"for ${user}"}`);
+  }
+  expect(seen).toEqual([0, "error", "for ann"]);
+});
+
+test("a token function that hangs once does not keep the subscriptions from moving", async () => {
+  let hangs = false;
+  const token = () => (hangs ? new Promise<never>(() => (hangs = false)) : "token");
+  const { runtime, seen, sockets } = await open(token);
+  hangs = true;
+  sockets[0]!.dispatchEvent(new Event("close"));
+  await runtime.elapse(3000);
+  sockets[1]!.respond("watch", "value", '{"result":1}');
+  expect(seen).toEqual([0, "disconnected", 1]);
+});
+
+test("after a reconnection, new results wait until all subscriptions have one", async () => {
+  const { client, runtime, seen, sockets } = await open();
+  watchParts(client.watch, { name: "sum", parts: [""] }, () => {});
+  await runtime.elapse(1);
+  sockets[0]!.respond("watch", "value", '{"result":0}');
+  sockets[0]!.dispatchEvent(new Event("close"));
+  await runtime.elapse(100);
+  sockets[1]!.say('value 1 {"result":1}');
+  expect(seen).toEqual([0, "disconnected"]);
+  sockets[1]!.say('value 2 {"result":1}');
+  expect(seen).toEqual([0, "disconnected", 1]);
 });

@@ -56,6 +56,7 @@ export { pooledCopy, unpooled } from "./ipc/pooled-bytes.ts";
 export { joinParts } from "./ipc/stream-writer.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
+export type { SteppedQuery } from "./live/live-options.ts";
 export type { TableMutation } from "./storage/mutation.ts";
 export { keyMismatch } from "./table/definition.ts";
 export { isRefusal } from "./table/refusal.ts";

@@ -15,6 +15,14 @@ export const LOADING_QUERY: QueryState<never> = Object.freeze({
 /** Starts the subscription, and returns the function that stops it. */
 export type Start<R> = (listener: (state: QueryState<R>) => void) => () => void;
 
+/** Whether the newest results of a client include one of its mutations. */
+export type Effects = "absent" | "shown" | "unknown";
+
+interface Update<R> {
+  readonly apply: (data: R) => R;
+  effects: () => Effects;
+}
+
 /** The stores that have listeners, by the method of their query. */
 const active = new WeakMap<object, Set<QueryStore<unknown>>>();
 
@@ -33,12 +41,11 @@ export class QueryStore<R> {
   #stop: () => void = () => {};
   #received: QueryState<R> = LOADING_QUERY;
   /**
-   * The result before the first of `#updates`. A newer one may include their mutations already, or not yet,
-   * so it is shown only once they have all ended.
+   * The result to which `#updates` are applied. It is the newest one, unless that may or may not include one
+   * of their mutations, which would then be shown twice or not at all.
    */
   #base: R | undefined = undefined;
-  #updates: { readonly apply: (data: R) => R }[] = [];
-  #pendingCount = 0;
+  #updates: Update<R>[] = [];
 
   constructor(query: object, args: unknown, isPaged: boolean, start: Start<R>) {
     this.#query = query;
@@ -67,29 +74,37 @@ export class QueryStore<R> {
   };
 
   /**
-   * Shows the result as changed by `apply`, if there is a result.
+   * Shows the result as changed by `apply`, if there is a result, and applies it again to each new one.
    *
    * @returns the function to call when the mutation has ended
    * @throws the error of `apply`, which then has no effect
    */
-  update(apply: (data: R) => R): (hasSucceeded: boolean) => void {
+  update(apply: (data: R) => R, effects: () => Effects): (hasSucceeded: boolean) => void {
     if (this.state.status !== "ready") return () => {};
-    const update = { apply };
+    const update: Update<R> = { apply, effects };
     const data = apply(this.state.data);
-    if (this.#pendingCount++ === 0) this.#base = this.state.data;
     this.#updates.push(update);
     this.#show({ ...this.state, data });
     return (hasSucceeded) => {
-      if (--this.#pendingCount === 0) this.#updates = [];
-      else if (!hasSucceeded) this.#updates = this.#updates.filter((each) => each !== update);
+      if (hasSucceeded) update.effects = () => "shown";
+      else this.#updates = this.#updates.filter((each) => each !== update);
       this.#render();
     };
   }
 
   #render(): void {
     const received = this.#received;
-    if (received.status !== "ready" || this.#pendingCount === 0) this.#show(received);
-    else this.#show({ ...received, data: this.#updates.reduce(applyIfPossible, this.#base as R) });
+    this.#show(
+      received.status === "ready" ? { ...received, data: this.#withUpdates(received.data) } : received,
+    );
+  }
+
+  #withUpdates(newest: R): R {
+    if (this.#updates.every(({ effects }) => effects() !== "unknown")) {
+      this.#base = newest;
+      this.#updates = this.#updates.filter(({ effects }) => effects() === "absent");
+    }
+    return this.#updates.reduce(applyIfPossible, this.#base as R);
   }
 
   #show(next: QueryState<R>): void {
@@ -101,7 +116,7 @@ export class QueryStore<R> {
 }
 
 /** An update may depend on an earlier one that has been rolled back. */
-function applyIfPossible<R>(data: R, { apply }: { readonly apply: (data: R) => R }): R {
+function applyIfPossible<R>(data: R, { apply }: Update<R>): R {
   try {
     return apply(data);
   } catch {

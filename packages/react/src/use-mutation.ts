@@ -1,7 +1,7 @@
 /** The hook that calls a mutation of an app, and shows its expected effects until it has ended. */
 import type { Pageable, PagedRows, Subscribable } from "@khonsu/app/client";
 import { useCallback, useEffect, useRef, useState } from "react";
-import { storesOf } from "./query-store.ts";
+import { type Effects, storesOf } from "./query-store.ts";
 
 /**
  * Changes what the hooks show for a query, with any arguments. `change` may run more than once, and must
@@ -19,6 +19,10 @@ export interface OptimisticUpdates {
     change: (rows: readonly Row[], args: Args) => readonly NoInfer<Row>[],
   ): void;
 }
+
+/** Under this key, the promise of a call tells whether its client's results include it. */
+const CALL = Symbol.for("khonsu.call");
+type CallPromise<R> = Promise<R> & { readonly [CALL]?: { readonly effects: Effects } };
 
 export interface UseMutationOptions<Args extends unknown[]> {
   /** Runs before the call. Its changes are rolled back if the call fails. */
@@ -68,12 +72,16 @@ export function useMutation<Args extends unknown[], Result>(
   const mutate = useCallback(
     async (...args: Args): Promise<MutationOutcome<Result>> => {
       const ends: ((hasSucceeded: boolean) => void)[] = [];
+      let call: CallPromise<Result> | undefined;
+      // A function that returns a promise of its own does not tell.
+      const effects = () => call?.[CALL]?.effects ?? "unknown";
       let outcome: MutationOutcome<Result>;
       setError(undefined);
       setOpenCount((count) => count + 1);
       try {
-        latest.current?.(updatesInto(ends), ...args);
-        outcome = { data: await mutation(...args), error: undefined };
+        latest.current?.(updatesInto(ends, effects), ...args);
+        call = mutation(...args);
+        outcome = { data: await call, error: undefined };
       } catch (cause) {
         outcome = {
           data: undefined,
@@ -90,7 +98,7 @@ export function useMutation<Args extends unknown[], Result>(
   return { mutate, pending: openCount > 0, error };
 }
 
-function updatesInto(ends: ((hasSucceeded: boolean) => void)[]): OptimisticUpdates {
+function updatesInto(ends: ((hasSucceeded: boolean) => void)[], effects: () => Effects): OptimisticUpdates {
   const each = <Data, Args>(
     query: object,
     isPaged: boolean,
@@ -98,7 +106,7 @@ function updatesInto(ends: ((hasSucceeded: boolean) => void)[]): OptimisticUpdat
   ): void => {
     for (const store of storesOf(query))
       if (store.isPaged === isPaged)
-        ends.push(store.update((data) => change(data as Data, store.args as Args)));
+        ends.push(store.update((data) => change(data as Data, store.args as Args), effects));
   };
   return {
     update: (query, change) => each(query, false, change),

@@ -141,3 +141,43 @@ test("a list grows by pages, keeps its rows when one is inserted, and takes opti
   reply.resolve();
   await shows("10,15,20,30,40,50 false");
 });
+
+test("an open optimistic update is applied to each new result, and only until that includes it", async () => {
+  const rendered: unknown[] = [];
+  const isShown = { value: false };
+  const reply = Promise.withResolvers<void>();
+  // It stands for a call whose reply is still on its way.
+  const call = Object.assign(reply.promise, {
+    [Symbol.for("khonsu.call")]: {
+      get effects() {
+        return isShown.value ? "shown" : "absent";
+      },
+    },
+  });
+  const slow = () => call;
+  let mutations!: { slow: MutationState<[], void>; add: MutationState<[number], void> };
+  render(
+    h(Use, {
+      hooks: () => {
+        const { data } = useQuery(api.count, { from: 0 });
+        mutations = {
+          slow: useMutation(slow, { optimistic: (updates) => updates.update(api.count, (n) => n + 100) }),
+          add: useMutation(api.add, { optimistic: (updates) => updates.update(api.count, (n) => n + 1) }),
+        };
+        if (data !== rendered.at(-1)) rendered.push(data);
+        return data;
+      },
+    }),
+  );
+  await shows("0");
+  void mutations.slow.mutate();
+  await shows("100");
+  await mutations.add.mutate(1);
+  await shows("101");
+  await db.transact((tx) => tx.table("items").insert({ id: 2 }));
+  await shows("102");
+  isShown.value = true;
+  await db.transact((tx) => tx.table("items").insert({ id: 3 }));
+  await shows("3");
+  expect(rendered).toEqual([0, 100, 101, 102, 3]);
+});

@@ -4,6 +4,7 @@ import {
   type ForwardedCall,
   Forwarder,
   type ForwardingOptions,
+  type Position,
   refusal,
   SOCKET_PATH,
   serveForwarded,
@@ -24,6 +25,7 @@ import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
 import { keySourceOf } from "./key-sources.ts";
 import { loadApp } from "./load-app.ts";
+import { SubscriptionLimits } from "./subscription-limits.ts";
 import { Users } from "./users.ts";
 
 export interface AppHostOptions {
@@ -123,15 +125,17 @@ export class AppHost {
 
   routes(access: HttpAccess): AppRoutes {
     const { config, settings, telemetry } = this.#options;
+    const limits = new CallerLimits(settings, systemRuntime.now);
     const options: AppSocketOptions = {
       settings,
-      limits: new CallerLimits(settings, systemRuntime.now),
+      limits,
+      subscriptionLimits: new SubscriptionLimits(limits, systemRuntime.now),
       access,
       users: this.#users,
       origins: config.browserOrigins,
-      call: (request) => this.#respond(request),
+      call: (request, position) => this.#respond(request, position),
       confirm: (call) => this.#deployments.current?.running.confirm(call),
-      isMutation: (name) => this.#functionOf(name)?.kind === "mutation",
+      functionOf: (name) => this.#functionOf(name),
       source: () => this.#deployments.current?.running.queries,
       onReload: (listener) => {
         this.#deployments.listeners.add(listener);
@@ -154,10 +158,11 @@ export class AppHost {
   /** Serves a call from another node. During a rollout this node may lack the function, or its users. */
   respondToPeer(body: string): Promise<string> {
     return serveForwarded(body, async (call) => {
-      const isServed = !this.#isClosed && this.#functionOf(call.name) !== undefined;
+      const definition = this.#functionOf(call.name);
       // AP-12: a node with users has authenticated its peers.
       const isTrusted = call.caller.kind !== "user" || this.#users !== undefined;
-      return isServed && isTrusted ? this.#respond(call) : undefined;
+      if (this.#isClosed || definition === undefined || !isTrusted) return undefined;
+      return this.#forwarder.respondToPeer(call, definition, this.#deployments.current!.running);
     });
   }
 
@@ -167,10 +172,10 @@ export class AppHost {
     return this.#deployments.close();
   }
 
-  #respond(call: ForwardedCall): Promise<string> {
+  #respond(call: ForwardedCall, position: Position | undefined): Promise<string> {
     const { current } = this.#deployments;
     if (current === undefined) return Promise.resolve(STARTING);
-    return this.#forwarder.respond(call, this.#functionOf(call.name), current.running);
+    return this.#forwarder.respond(call, this.#functionOf(call.name), current.running, position);
   }
 
   #functionOf(name: string): AppFunction | undefined {

@@ -2,12 +2,12 @@
  * Serves the WebSocket of one client of the app. Its items are handled in order, each as the caller that the
  * last `token` item has named. Replies that are ready together share a message.
  */
-import { CallError, type RunningApp } from "@khonsu/app";
+import { CallError } from "@khonsu/app";
 import {
-  errorCodeOf,
   errorReply,
   Fields,
-  isLargerThan,
+  HELLO,
+  HELLO_RESPONSE,
   MESSAGE_LENGTH_MAX,
   PART_SEPARATOR,
 } from "@khonsu/app/internal";
@@ -21,15 +21,13 @@ import {
   prefixed,
   SendQueue,
 } from "@khonsu/transport-connect/internal";
-import { type AppRouteOptions, argumentsTooLarge } from "./app-route.ts";
+import type { AppRouteOptions } from "./app-route.ts";
 import type { Identity } from "./callers.ts";
+import { argumentsIn, type CallOptions, SocketCalls } from "./socket-calls.ts";
 import { SocketLimits } from "./socket-limits.ts";
 import { SocketSubscriptions, type SubscriptionOptions } from "./socket-subscriptions.ts";
 
-export interface AppSocketOptions extends AppRouteOptions, SubscriptionOptions {
-  readonly confirm: RunningApp["confirm"];
-  readonly isMutation: (name: string) => boolean;
-}
+export interface AppSocketOptions extends Omit<AppRouteOptions, "call">, CallOptions, SubscriptionOptions {}
 
 /** A browser runs the timers of a hidden page once a minute. */
 const SILENCE_MS = 150_000;
@@ -45,6 +43,7 @@ export class AppSocket {
   readonly #unsent: SendQueue<string>;
   readonly #idleTimer: IdleTimer;
   readonly #subscriptions: SocketSubscriptions;
+  readonly #calls: SocketCalls;
   /** Resolved when little is unsent again; undefined unless a query waits for that. */
   #drained: PromiseWithResolvers<void> | undefined = undefined;
   #token: string | undefined = undefined;
@@ -52,8 +51,6 @@ export class AppSocket {
   #identity: Identity | CallError | undefined = undefined;
   /** The items that wait while a token is checked; undefined while none is. */
   #waiting: string[] | undefined = undefined;
-  /** The replies that may still be confirmed. Without this bound, confirmations would escape the limits. */
-  #unconfirmedCount = 0;
   #isPaused = false;
   #isEnded = false;
 
@@ -70,6 +67,7 @@ export class AppSocket {
     const sink = { send: (item: string) => this.#send(item), ready: () => this.#ready() };
     this.#subscriptions = new SocketSubscriptions(options, sink);
     this.#forgetWithdrawals = options.users?.onWithdrawal(() => this.#subscriptions.checkOwner());
+    this.#calls = new SocketCalls(options, this.#subscriptions.mutations, this.#subscriptions.send);
     this.#idleTimer = new IdleTimer(systemRuntime, SILENCE_MS, () => this.#end());
     this.#idleTimer.begin();
     stream.handlers = {
@@ -80,6 +78,7 @@ export class AppSocket {
   }
 
   #receive(message: string): void {
+    this.#subscriptions.heardAt = systemRuntime.now();
     // A message is handled without a pause, so its length bounds the delay for other clients.
     if (message.length > MESSAGE_LENGTH_MAX && message.includes("\n")) this.#end();
     else if (this.#waiting !== undefined) this.#waiting = this.#waiting.concat(message.split("\n"));
@@ -117,12 +116,20 @@ export class AppSocket {
     const startedAt = systemRuntime.now();
     for (let i = 0; i < items.length && !this.#isEnded; i++) {
       const fields = new Fields(items[i]!);
-      switch (fields.next()) {
+      switch (items[i] === HELLO && !this.#subscriptions.isVersion2 ? HELLO : fields.next()) {
+        case HELLO:
+          this.#subscriptions.isVersion2 = true;
+          this.#calls.beginOrder();
+          this.#send(HELLO_RESPONSE);
+          break;
         case "call":
-          void this.#call(fields, startedAt);
+          this.#calls.call(fields, this.#identity!, startedAt);
           break;
         case "confirm":
-          this.#confirm(fields);
+          this.#calls.confirm(fields, this.#identity!);
+          break;
+        case "resume":
+          this.#calls.resume();
           break;
         case "watch":
           this.#watch(fields);
@@ -143,60 +150,19 @@ export class AppSocket {
     }
   }
 
-  async #call(fields: Fields, startedAt: number): Promise<void> {
-    const { call, isMutation, limits, onReply } = this.#options;
-    const [number, id, name] = [fields.next(), fields.next(), fields.next()];
-    let reply: string;
-    let open: Disposable | undefined;
-    try {
-      const { account, caller } = this.#admitted();
-      if (account !== undefined) open = limits.admit(account);
-      reply = await call({ name, args: this.#argumentsIn(fields), caller, id });
-      this.#unconfirmedCount++;
-      if (!this.#subscriptions.isEmpty && isMutation(name)) await this.#subscriptions.catchUp();
-    } catch (error) {
-      if (!(error instanceof CallError)) return this.#end();
-      reply = errorReply(error);
-    } finally {
-      open?.[Symbol.dispose]();
-    }
-    onReply(name, errorCodeOf(reply), systemRuntime.now() - startedAt);
-    this.#send(`reply ${number} ${reply}`);
-  }
-
   #watch(fields: Fields): void {
     const [number, name] = [fields.next(), fields.next()];
     try {
-      this.#admitted();
+      if (this.#identity instanceof CallError) throw this.#identity;
       this.#subscriptions.add(number, {
         name,
-        parts: (this.#argumentsIn(fields) ?? "").split(PART_SEPARATOR),
+        parts: (argumentsIn(fields, this.#options) ?? "").split(PART_SEPARATOR),
       });
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
+      this.#subscriptions.remove(number);
       this.#send(`end ${number} ${errorReply(error)}`);
     }
-  }
-
-  #confirm(fields: Fields): void {
-    const identity = this.#identity!;
-    if (identity instanceof CallError || this.#unconfirmedCount === 0) return;
-    this.#unconfirmedCount--;
-    this.#options.confirm({ id: fields.next(), name: fields.next(), caller: identity.caller });
-  }
-
-  /** @throws CallError */
-  #admitted(): Identity {
-    if (this.#identity instanceof CallError) throw this.#identity;
-    return this.#identity!;
-  }
-
-  /** @throws CallError `KHONSU_FRAME_TOO_LARGE` */
-  #argumentsIn(fields: Fields): string | undefined {
-    const { settings } = this.#options;
-    const args = fields.rest();
-    if (isLargerThan(args, settings.argumentBytes)) throw argumentsTooLarge(settings);
-    return args === "" ? undefined : args;
   }
 
   #send(item: string): void {

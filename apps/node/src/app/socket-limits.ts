@@ -7,7 +7,9 @@ import { addressOf, type CallerOptions, type Identity, identify } from "./caller
 /** These are not counted for the address, so that no client loses its connection by the pings of others. */
 const OWN_PINGS_PER_SECOND = 4;
 const SECOND_MS = 1000;
-/** One message can hold thousands of tokens. Beyond the limit, each that fails delays its socket this long. */
+/**
+ * One message can hold thousands of tokens. Beyond the limit, each that fails delays its socket this long.
+ */
 const PAUSE_MS = 100;
 
 export class SocketLimits {

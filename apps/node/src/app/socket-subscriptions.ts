@@ -4,21 +4,21 @@
  */
 import { CallError, type Caller } from "@khonsu/app";
 import {
+  ClientSubscriptions,
   errorReply,
   OTHER_USER,
   PART_SEPARATOR,
   type QuerySource,
-  Subscription,
-  Subscriptions,
   UNAVAILABLE,
+  type WatchListener,
   type WatchRequest,
 } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
-import type { CallerLimits } from "./caller-limits.ts";
 import { type Identity, unknownToken } from "./callers.ts";
+import type { Subscriber, SubscriptionLimits } from "./subscription-limits.ts";
 
 export interface SubscriptionOptions {
-  readonly limits: CallerLimits;
+  readonly subscriptionLimits: SubscriptionLimits;
   /** The version of the app that serves; undefined until one does. */
   readonly source: () => QuerySource | undefined;
   /** Calls `listener` after each reload, until the returned function is called. */
@@ -35,62 +35,73 @@ export interface ItemSink {
 const ARGUMENTS_PER_COUNT = 4096;
 const EXPIRED = errorReply(unknownToken());
 
-export class SocketSubscriptions {
+export class SocketSubscriptions implements Subscriber {
+  heardAt = systemRuntime.now();
+  /** Whether the client has said that it knows version 2 of the items. */
+  isVersion2 = false;
   readonly #options: SubscriptionOptions;
   readonly #sink: ItemSink;
-  readonly #all = new Subscriptions<string>(systemRuntime);
+  readonly #all: ClientSubscriptions<string>;
   /** Each subscription's share of its caller's limit. */
   readonly #shares = new Map<string, Disposable | undefined>();
   readonly #forgetReloads: () => void;
+  /** The items of the round that is being sent. */
+  #round: string[] | undefined = undefined;
   #owner: Identity | undefined = undefined;
 
   constructor(options: SubscriptionOptions, sink: ItemSink) {
     this.#options = options;
     this.#sink = sink;
+    this.#all = new ClientSubscriptions(systemRuntime, {
+      ready: () => sink.ready(),
+      together: (send) => this.#sendTogether(send),
+    });
     this.#forgetReloads = options.onReload(() => this.#restart());
   }
 
-  get isEmpty(): boolean {
-    return this.#all.size === 0;
+  get mutations(): ClientSubscriptions<string>["mutations"] {
+    return this.#all.mutations;
   }
 
-  /** @throws CallError `KHONSU_OVERLOADED`, `KHONSU_UNAVAILABLE` */
+  /**
+   * A request with the number and name of an open subscription replaces its parts. After an error, the caller
+   * has to remove the number.
+   * @throws CallError `KHONSU_OVERLOADED`, `KHONSU_UNAVAILABLE`
+   */
   add(number: string, request: WatchRequest): void {
-    const { limits } = this.#options;
     const { account, caller } = this.#owner!;
     const source = this.#options.source();
     if (source === undefined) throw new CallError("KHONSU_UNAVAILABLE", "The app is starting");
-    this.remove(number);
     const count = request.parts.reduce(
       (sum, args) => sum + 1 + Math.floor(args.length / ARGUMENTS_PER_COUNT),
       0,
     );
-    this.#shares.set(number, account === undefined ? undefined : limits.subscribe(account, count));
-    const subscription: Subscription = new Subscription(source, caller, request, {
-      onReplies: (replies) => {
-        if (this.checkOwner()) this.#sink.send(`value ${number} ${replies.join(PART_SEPARATOR)}`);
-      },
-      onEnd: (reply) => {
-        this.remove(number);
-        this.#sink.send(`end ${number} ${reply}`);
-      },
-      // Another node may still reach the data.
-      onConnectionChange: (connected) => connected || subscription.end(UNAVAILABLE),
-      ready: () => this.#sink.ready(),
-    });
-    this.#all.set(number, subscription);
-    subscription.start();
+    this.#shares.get(number)?.[Symbol.dispose]();
+    this.#shares.set(number, undefined);
+    if (account !== undefined)
+      this.#shares.set(number, this.#options.subscriptionLimits.take(account, count, this));
+    const open = this.#all.get(number);
+    if (open?.name === request.name) open.retarget({ request });
+    else {
+      this.#all.remove(number);
+      this.#all.add(number, { source, caller, request }, this.#listenerOf(number));
+    }
   }
 
   remove(number: string): void {
-    this.#all.get(number)?.stop();
-    this.#all.delete(number);
+    this.#all.remove(number);
     this.#shares.get(number)?.[Symbol.dispose]();
     this.#shares.delete(number);
   }
 
-  catchUp(): Promise<void> {
-    return this.#all.catchUp();
+  /** An item that is sent during a round travels with it. */
+  readonly send = (item: string): void => {
+    if (this.#round === undefined) this.#sink.send(item);
+    else this.#round.push(item);
+  };
+
+  giveWay(): void {
+    this.#endAll(UNAVAILABLE);
   }
 
   /** Called with each token that the node accepts. The queries run again if its claims are different. */
@@ -98,24 +109,51 @@ export class SocketSubscriptions {
     const [before, after] = [(this.#owner ?? identity).caller, identity.caller];
     this.#owner = identity;
     if (subjectOf(before) !== subjectOf(after)) this.#endAll(OTHER_USER);
-    else if (!this.isEmpty && lastingClaimsOf(before) !== lastingClaimsOf(after)) this.#restart();
+    else if (!this.#all.isEmpty && lastingClaimsOf(before) !== lastingClaimsOf(after)) this.#restart();
   }
 
   /** Ends the subscriptions unless their token is still valid, and returns whether it is. */
   checkOwner(): boolean {
-    if (this.isEmpty || this.#owner!.isValid()) return true;
+    if (this.#all.isEmpty || this.#owner!.isValid()) return true;
     this.#endAll(EXPIRED);
     return false;
   }
 
   close(): void {
     this.#forgetReloads();
-    for (const number of this.#all.keys()) this.remove(number);
+    for (const number of this.#shares.keys()) this.remove(number);
+  }
+
+  #listenerOf(number: string): WatchListener {
+    return {
+      takesAbbreviations: this.isVersion2,
+      onReplies: (replies) => {
+        if (this.checkOwner()) this.send(`value ${number} ${replies.join(PART_SEPARATOR)}`);
+      },
+      onEnd: (reply) => {
+        this.remove(number);
+        this.send(`end ${number} ${reply}`);
+      },
+      // Another node may still reach the data.
+      onConnectionChange: (connected) => connected || this.#all.get(number)?.end(UNAVAILABLE),
+    };
+  }
+
+  /** AP-25: one item of several lines is never divided among messages. */
+  #sendTogether(send: () => void): void {
+    const items: string[] = [];
+    this.#round = items;
+    send();
+    this.#round = undefined;
+    // A client of an earlier release expects the results before the replies that they include.
+    const isReply = (item: string) => item.startsWith("reply ");
+    if (items.length > 0)
+      this.#sink.send([...items.filter((item) => !isReply(item)), ...items.filter(isReply)].join("\n"));
   }
 
   #restart(): void {
     for (const subscription of this.#all.values())
-      subscription.start(this.#options.source(), this.#owner!.caller);
+      subscription.retarget({ source: this.#options.source()!, caller: this.#owner!.caller });
   }
 
   #endAll(reply: string): void {

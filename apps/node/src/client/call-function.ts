@@ -1,5 +1,5 @@
 /** Calls a function of a cluster's app for the command line. Arguments and results stay JSON. */
-import { CALL_ID_HEADER, isFunctionName, Resender } from "@khonsu/app/internal";
+import { CALL_ID_HEADER, isFunctionName, overHttp, Resender } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { CommandError } from "../failure.ts";
@@ -42,12 +42,16 @@ export async function callFunction(
     });
   const addresses = await reach(connection.addresses, connection.timeoutMs);
   const { timeoutMs = CALL_MS } = connection;
-  const resender = new Resender({ addresses, timeoutMs, runtime: systemRuntime, wallClock: Date.now });
-  const reply = await resender.call(name, args, ({ address, id, timeoutMs: responseTimeoutMs }) => {
+  const connect = overHttp(({ address, id, timeoutMs: responseTimeoutMs }) => {
     const headers = { ...furtherHeaders, [CALL_ID_HEADER]: id };
     const request = { method: "POST", path: `/app/${name}`, body: args ?? "", headers } as const;
     return send(address, request, { ...connection, responseTimeoutMs });
   });
+  const resender = new Resender(
+    { addresses, timeoutMs, runtime: systemRuntime, wallClock: Date.now },
+    connect,
+  );
+  const reply = await resender.call(name, args).reply;
   const { error, result } = JSON.parse(reply);
   if (error === undefined) return result?.$undefined === true ? undefined : JSON.stringify(result);
   const { code, data, message } = error;

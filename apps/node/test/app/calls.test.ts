@@ -161,10 +161,12 @@ test.each([
   const api = connect(await tokenOf());
   for (const text of ["é".repeat(1001), "x".repeat(9e6)])
     await expect(api.echo(text)).rejects.toMatchObject({ code: "KHONSU_FRAME_TOO_LARGE" });
-  const results = await Promise.all(
-    Array.from({ length: 31 }, () => api.echo("a\n b").catch(({ code }) => code)),
-  );
-  expect(results).toEqual([...Array(30).fill("a\n b"), "KHONSU_OVERLOADED"]);
+  const refused = () =>
+    metric(cluster.addresses[0]!, 'khonsu_function_calls_total{function="echo",result="KHONSU_OVERLOADED"');
+  const refusedBefore = await refused();
+  const results = await Promise.all(Array.from({ length: 31 }, () => api.echo("a\n b")));
+  // The client has waited for room.
+  expect([results, (await refused()) - refusedBefore]).toEqual([Array(31).fill("a\n b"), 1]);
 });
 
 test.each(["", "token", "begin 1", "ping\n".repeat(30_000).trim()])(

@@ -1,15 +1,13 @@
 /** The client behind `connectApp`. It sends each call over the link to a node, and again if that fails. */
-import type { MaybePromise } from "@khonsu/core";
-import type { Channel } from "../api.ts";
-import { CallError } from "../errors.ts";
-import type { WatchListener, WatchRequest } from "../live/watch.ts";
+import type { Channel, ChannelCall, Effects } from "../api.ts";
+import type { Watch } from "../live/watch.ts";
+import type { Connection, OpenCall } from "../open-call.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
 import { CLOSED, Resender, type ResenderOptions } from "../resend.ts";
+import { ClientWatches } from "./client-watches.ts";
 import { Link, type LinkOptions, unreachable } from "./link.ts";
 import { ARGUMENT_BYTES_MAX, isLargerThan } from "./protocol.ts";
-import { Watches } from "./watches.ts";
-
-export type TokenSource = string | (() => string | undefined | Promise<string | undefined>) | undefined;
+import { type TokenSource, Tokens } from "./tokens.ts";
 
 export interface AppClientOptions extends ResenderOptions, LinkOptions {
   readonly token: TokenSource;
@@ -17,74 +15,63 @@ export interface AppClientOptions extends ResenderOptions, LinkOptions {
 
 const TOO_LARGE = refusal("KHONSU_FRAME_TOO_LARGE", "The arguments of the call are too large");
 
+/** In place of a link if there can be no socket, for example because of a content security policy. */
+const NO_LINK: Connection = {
+  send: ({ address }, listener) => void Promise.resolve(unreachable(address)).then(listener),
+  resume: (listener) => void Promise.resolve().then(listener),
+};
+
 export class AppClient implements Channel {
   readonly #options: AppClientOptions;
+  readonly #tokens: Tokens;
   readonly #resender: Resender;
   /** The newest last. After a failure there may be several for a while, until the unused ones close. */
   #links: Link[] = [];
-  readonly #watches: Watches;
-  #checkedToken: string | undefined = undefined;
+  readonly #watches: ClientWatches;
   #isClosed = false;
 
   constructor(options: AppClientOptions) {
+    const { addresses, runtime, timeoutMs, token } = options;
+    const tokens = new Tokens(token, runtime, timeoutMs);
+    const linkTo = (address: string) => this.#linkTo(address);
     this.#options = options;
-    this.#resender = new Resender(options);
-    const { addresses, runtime } = options;
-    const token = async () => this.#token();
-    this.#watches = new Watches({ addresses, runtime, token, linkTo: (address) => this.#linkTo(address) });
+    this.#tokens = tokens;
+    this.#resender = new Resender(options, (address) => linkTo(address) ?? NO_LINK, tokens);
+    this.#watches = new ClientWatches({ addresses, runtime, tokens, linkTo });
   }
 
-  /**
-   * @returns the final reply
-   * @throws CallError `KHONSU_IN_DOUBT`, `KHONSU_INVALID_OPTION`; the error of the token's function
-   */
-  readonly call = async (name: string, args: string | undefined): Promise<string> => {
+  /** The reply rejects with CallError `KHONSU_IN_DOUBT`, or with an error of `Tokens.get`. */
+  readonly call = (name: string, args: string | undefined): ChannelCall => {
     // A node would end the connection, and with it the other calls.
-    if (args !== undefined && isLargerThan(args, ARGUMENT_BYTES_MAX)) return TOO_LARGE;
-    // AP-10: an outcome belongs to a user, so all attempts have the same token.
-    const given = this.#token();
-    const token = typeof given === "object" ? await given : given;
-    let link: Link | undefined;
-    let id = "";
-    const reply = await this.#resender.call(name, args, (attempt) => {
-      id = attempt.id;
-      link = this.#linkTo(attempt.address);
-      return link?.call(attempt, token) ?? Promise.resolve(unreachable(attempt.address));
-    });
-    if (link === undefined || errorCodeOf(reply)?.startsWith("KHONSU_")) return reply;
-    link.confirm(name, id, token);
-    const following = this.#watches.follow(link);
-    if (following !== undefined) await following;
-    return reply;
+    if (args !== undefined && isLargerThan(args, ARGUMENT_BYTES_MAX))
+      return { reply: Promise.resolve(TOO_LARGE), effects: "absent" };
+    return new RemoteCall(this.#resender.call(name, args), this.#watches);
   };
 
-  readonly watch = (request: WatchRequest, listener: WatchListener): (() => void) => {
-    if (!this.#isClosed && !isLargerThan(request.parts.join(), ARGUMENT_BYTES_MAX))
-      return this.#watches.add(request, listener);
-    return this.#options.runtime.schedule(0, () => listener.onEnd(this.#isClosed ? CLOSED : TOO_LARGE));
+  readonly watch: Watch = (request, listener) => {
+    const endWith = (reply: string) => this.#options.runtime.schedule(0, () => listener.onEnd(reply));
+    const fits = (parts: readonly string[]) => !isLargerThan(parts.join(), ARGUMENT_BYTES_MAX);
+    if (this.#isClosed || !fits(request.parts))
+      return { stop: endWith(this.#isClosed ? CLOSED : TOO_LARGE), extend() {} };
+    let { extend, stop } = this.#watches.add(request, listener);
+    return {
+      stop: () => stop(),
+      extend(parts) {
+        if (fits(parts)) return extend(parts);
+        stop();
+        stop = endWith(TOO_LARGE);
+      },
+    };
   };
 
   close(): void {
     this.#isClosed = true;
     this.#resender.close();
     this.#watches.close();
+    this.#tokens.close();
     for (const link of this.#links) link.close();
   }
 
-  #token(): MaybePromise<string | undefined> {
-    const source = this.#options.token;
-    if (typeof source !== "function") return this.#checked(source);
-    return Promise.resolve(source()).then((token) => this.#checked(token));
-  }
-
-  #checked(token: string | undefined): string | undefined {
-    if (token !== this.#checkedToken && token !== undefined && !/^[!-~]{1,16384}$/.test(token))
-      throw invalid("the token is empty, too long, or not ASCII");
-    this.#checkedToken = token;
-    return token;
-  }
-
-  /** Undefined if there can be no socket, for example because of a content security policy. */
   #linkTo(address: string): Link | undefined {
     const known = this.#links.findLast((link) => link.address === address);
     if (known?.isUsable) return known;
@@ -98,6 +85,30 @@ export class AppClient implements Channel {
   }
 }
 
-export function invalid(why: string): CallError {
-  return new CallError("KHONSU_INVALID_OPTION", `Cannot connect to the app: ${why}`);
+class RemoteCall implements ChannelCall {
+  readonly reply: Promise<string>;
+  readonly #call: OpenCall;
+  readonly #watches: ClientWatches;
+
+  constructor(call: OpenCall, watches: ClientWatches) {
+    this.#call = call;
+    this.#watches = watches;
+    this.reply = call.reply.then((reply) => this.#finish(reply));
+  }
+
+  /** AP-26: a node keeps track only of the attempts that it has got on the link of the subscriptions. */
+  get effects(): Effects {
+    const { repliedOn, attemptCount, doubt, hasOverlapped, sentOn } = this.#call;
+    const { link } = this.#watches;
+    if (repliedOn !== undefined) return repliedOn === link ? "shown" : "unknown";
+    const isTracked = attemptCount === 0 || (attemptCount === 1 && sentOn === link && link!.isVersion2);
+    return isTracked && doubt === undefined && !hasOverlapped ? "absent" : "unknown";
+  }
+
+  #finish(reply: string): string | Promise<string> {
+    const { repliedOn: link, id, name, token } = this.#call;
+    if (!(link instanceof Link) || errorCodeOf(reply)?.startsWith("KHONSU_")) return reply;
+    link.confirm(name, id, token);
+    return this.#watches.follow(link, token)?.then(() => reply) ?? reply;
+  }
 }

@@ -1,10 +1,17 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
 import type { WatchRequest } from "../live/watch.ts";
-import { errorCodeOf, refusal } from "../reply.ts";
-import type { Attempt } from "../resend.ts";
+import type { Attempt, AttemptListener, Connection } from "../open-call.ts";
+import { errorCodeOf, OUT_OF_ORDER, refusal } from "../reply.ts";
 import type { HandshakeCheck } from "./handshake-check.ts";
-import { Fields, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";
+import {
+  Fields,
+  HELLO,
+  HELLO_RESPONSE,
+  MESSAGE_LENGTH_MAX,
+  PART_SEPARATOR,
+  SOCKET_PATH,
+} from "./protocol.ts";
 
 /** The part of the standard `WebSocket` that a client uses. The package `ws` implements it too. */
 export interface AppSocket {
@@ -33,8 +40,8 @@ export interface LinkWatcher {
 
 interface Request {
   readonly deadline: number;
-  readonly resolve: (reply: string) => void;
-  readonly reject: (error: Error) => void;
+  readonly call: Attempt["call"];
+  readonly listener: AttemptListener;
 }
 
 /** A node gets a ping at each tick, and is given up if it has answered neither of the last two. */
@@ -44,15 +51,18 @@ const IDLE_TICKS = 2;
 const FAILURES: readonly unknown[] = ["KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"];
 const DECODER = new TextDecoder();
 
-export class Link {
+export class Link implements Connection {
   readonly address: string;
   watcher: LinkWatcher | undefined = undefined;
   isEnded = false;
+  /** Whether the node has said that it keeps the order of mutations, and reports their overlaps. */
+  isVersion2 = false;
   readonly #runtime: Runtime;
   readonly #socket: AppSocket;
   readonly #requests = new Map<number, Request>();
   #lastNumber = 0;
-  #unsent: string[] = [];
+  #unsent: string[] = [HELLO];
+  #onResumed: (() => void) | undefined = undefined;
   /** The token that the node applies to the next item. */
   #token: string | undefined = undefined;
   #isOpen = false;
@@ -97,17 +107,23 @@ export class Link {
     return !this.isEnded && !(this.#isFailing && this.#hasTicked);
   }
 
-  /** Resolves with the reply. Rejects if there is none, although the node may have received the call. */
-  call({ args = "", id, name, timeoutMs }: Attempt, token: string | undefined): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const number = ++this.#lastNumber;
-      const deadline = this.#runtime.now() + timeoutMs;
-      this.#requests.set(number, { deadline, resolve, reject });
-      this.#expireAt(deadline);
+  send({ args = "", call, id, name, timeoutMs, token }: Attempt, listener: AttemptListener): void {
+    const number = ++this.#lastNumber;
+    const deadline = this.#runtime.now() + timeoutMs;
+    this.#requests.set(number, { deadline, call, listener });
+    this.#expireAt(deadline);
+    this.#idleTicks = 0;
+    this.#put(`call ${number} ${id} ${name} ${args}`, token);
+    this.#flushSoon();
+  }
+
+  resume(listener: () => void): void {
+    this.#onResumed = listener;
+    if (this.isVersion2) {
       this.#idleTicks = 0;
-      this.#put(`call ${number} ${id} ${name} ${args}`, token);
+      this.#unsent.push("resume");
       this.#flushSoon();
-    });
+    } else void Promise.resolve().then(() => this.#endResuming());
   }
 
   /** Tells the node that the call will not be sent again. This waits for the next message, or tick. */
@@ -117,10 +133,13 @@ export class Link {
   }
 
   /** Returns the number of the subscription. */
-  watch({ name, parts }: WatchRequest, token: string | undefined): number {
-    this.#put(`watch ${++this.#lastNumber} ${name} ${parts.join(PART_SEPARATOR)}`, token);
-    this.#flushSoon();
+  watch(request: WatchRequest, token: string | undefined): number {
+    this.#putWatch(++this.#lastNumber, request, token);
     return this.#lastNumber;
+  }
+
+  extend(number: number, request: WatchRequest): void {
+    this.#putWatch(number, request, this.#token);
   }
 
   unwatch(number: number): void {
@@ -144,12 +163,25 @@ export class Link {
     this.#socket.close();
     for (const request of this.#requests.values()) this.#fail(request, refused);
     this.#requests.clear();
+    this.#endResuming();
     this.watcher?.onClose(refused);
   }
 
-  #fail({ reject, resolve }: Request, refused?: string): void {
-    if (this.#isOpen) reject(new Error(`${this.address} has not replied`));
-    else resolve(refused ?? unreachable(this.address));
+  #fail({ listener }: Request, refused?: string): void {
+    const message = `No reply from ${this.address}`;
+    if (this.#isOpen) listener(refusal("KHONSU_UNAVAILABLE", message), { cause: new Error(message) });
+    else listener(refused ?? unreachable(this.address));
+  }
+
+  #endResuming(): void {
+    const listener = this.#onResumed;
+    this.#onResumed = undefined;
+    listener?.();
+  }
+
+  #putWatch(number: number, { name, parts }: WatchRequest, token: string | undefined): void {
+    this.#put(`watch ${number} ${name} ${parts.join(PART_SEPARATOR)}`, token);
+    this.#flushSoon();
   }
 
   #put(item: string, token: string | undefined): void {
@@ -179,18 +211,36 @@ export class Link {
     if (message !== "") this.#socket.send(message);
   };
 
+  /** AP-26: replies come first, so that a listener finds out which mutations its results include. */
   #receive(message: string): void {
+    const watched: string[] = [];
     this.#silentTicks = 0;
     for (const line of message.split("\n")) {
       const fields = new Fields(line);
       const [kind, number] = [fields.next(), Number(fields.next())];
-      const rest = fields.rest();
-      if (kind === "reply" || kind === "end") this.#isFailing = FAILURES.includes(errorCodeOf(rest));
-      if (kind === "reply") {
-        this.#requests.get(number)?.resolve(rest);
-        this.#requests.delete(number);
-      } else if (kind === "value") this.watcher?.onReplies(number, rest.split(PART_SEPARATOR));
-      else if (kind === "end") this.watcher?.onEnd(number, rest);
+      if (kind === "reply") this.#onReply(number, fields.rest());
+      else if (kind === "value" || kind === "end") watched.push(line);
+      else if (kind === "overlap" && this.#requests.has(number))
+        this.#requests.get(number)!.call.hasOverlapped = true;
+      else if (kind === "resumed") this.#endResuming();
+      else if (line === HELLO_RESPONSE) this.isVersion2 = true;
+    }
+    for (const line of watched) this.#onWatched(new Fields(line));
+  }
+
+  #onReply(number: number, reply: string): void {
+    const request = this.#requests.get(number);
+    this.#requests.delete(number);
+    if (reply !== OUT_OF_ORDER) this.#isFailing = FAILURES.includes(errorCodeOf(reply));
+    request?.listener(reply);
+  }
+
+  #onWatched(fields: Fields): void {
+    const [kind, number, rest] = [fields.next(), Number(fields.next()), fields.rest()];
+    if (kind === "value") this.watcher?.onReplies(number, rest.split(PART_SEPARATOR));
+    else {
+      this.#isFailing = FAILURES.includes(errorCodeOf(rest));
+      this.watcher?.onEnd(number, rest);
     }
   }
 
@@ -210,7 +260,7 @@ export class Link {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
-    const delayMs = Math.max(0, deadline - this.#runtime.now());
+    const delayMs = Math.max(0, Math.ceil(deadline - this.#runtime.now()));
     this.#cancelTimer = this.#runtime.schedule(delayMs, () => this.#expire());
   }
 

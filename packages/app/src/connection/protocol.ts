@@ -8,7 +8,14 @@ import { refusal } from "../reply.ts";
 /** The number is that of the protocol. No function can have this name. */
 export const SOCKET_PATH = "/app/socket.v1";
 
-/** The maximum length of a message with more than one item. */
+/**
+ * A client's first item, and the response of a node that knows version 2 of the items. To a node of an
+ * earlier release it is an ordinary ping.
+ */
+export const HELLO = "ping 2";
+export const HELLO_RESPONSE = "pong 2";
+
+/** The maximum length of a client's message with more than one item. */
 export const MESSAGE_LENGTH_MAX = 128 * 1024;
 /** No node accepts more bytes as the arguments of a call. */
 export const ARGUMENT_BYTES_MAX = 512 * 1024;

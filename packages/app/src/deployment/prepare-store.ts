@@ -15,6 +15,8 @@ import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declar
 import { runMigration } from "./run-migration.ts";
 
 export interface DeploymentControl {
+  /** Whether the migrations before one that fails are committed, as `startApp` promises. Default: false. */
+  readonly keepsProgress?: boolean;
   /** Gives the deployment up. A commit that has begun is awaited, so that its outcome is known. */
   readonly signal?: AbortSignal | undefined;
   /** Called whenever a migration begins to run. */
@@ -61,12 +63,22 @@ async function migrate({ migrations, tables }: App, deployment: Deployment): Pro
   const pending = await transact(deployment, (tx) => pendingOf(tx, migrations));
   let declarations = new Declarations(tables, NO_LENIENCY, new Map());
   if (pending.length === 0) return transact(deployment, (tx) => declarations.declareEarly(tx));
+  let reached = 0;
+  const onMigration = (name: string): void => {
+    reached = pending.findIndex((migration) => migration.name === name);
+    deployment.onMigration?.(name);
+  };
   for (;;) {
     try {
-      return await commitAll(pending, declarations, deployment);
+      return await commitAll(pending, declarations, { ...deployment, onMigration });
     } catch (error) {
       const leniency = moreLenient(declarations.leniency, error);
-      if (leniency === undefined) throw error;
+      if (leniency === undefined) {
+        // The failure of the later migration is the one to report.
+        if (deployment.keepsProgress && reached > 0)
+          await commitAll(pending, declarations, deployment, reached).catch(() => {});
+        throw error;
+      }
       // A description counts the rows, so in the deployment's transaction it would conflict with all writers.
       const stored = await transact(deployment, (tx) => describeTables(tx, tables));
       declarations = new Declarations(tables, leniency, stored);
@@ -74,7 +86,13 @@ async function migrate({ migrations, tables }: App, deployment: Deployment): Pro
   }
 }
 
-async function commitAll(pending: Migrations, declarations: Declarations, deployment: Deployment) {
+/** @param count how many of the pending migrations are run */
+async function commitAll(
+  pending: Migrations,
+  declarations: Declarations,
+  deployment: Deployment,
+  count = pending.length,
+) {
   const commit = async (body: (tx: TransactionContext) => Promise<string[]>, maxRetries?: number) => {
     for (const name of await transact(deployment, body, maxRetries))
       deployment.environment.onEvent({ kind: "migrated", name });
@@ -99,11 +117,11 @@ async function commitAll(pending: Migrations, declarations: Declarations, deploy
   };
   const { wallClock } = deployment.environment;
   try {
-    await commit((tx) => declare(tx).then(() => run(tx, pending)), WHOLE_RETRIES_MAX);
+    await commit((tx) => declare(tx).then(() => run(tx, pending.slice(0, count))), WHOLE_RETRIES_MAX);
   } catch (error) {
     if (!TOO_LARGE.includes(codeOf(error))) throw error;
     await commit(declare);
-    for (const migration of pending) await commit((tx) => run(tx, [migration]));
+    for (const migration of pending.slice(0, count)) await commit((tx) => run(tx, [migration]));
   }
 }
 

@@ -3,6 +3,7 @@ import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { TransactionHandle } from "@khonsu/core/transactions";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
+import { holdPosition } from "../order/hold-position.ts";
 import { refusal } from "../reply.ts";
 import {
   type AppStore,
@@ -25,6 +26,10 @@ import {
   writeOwnRow,
 } from "./outcomes.ts";
 
+/** The stores of this release have these members. */
+type NestedTransaction = TransactionContext &
+  Partial<Pick<TransactionHandle, "finishOperations" | "isAwaitingStore">>;
+
 export class AloneRunner {
   readonly #store: AppStore;
   readonly #environment: Environment;
@@ -40,17 +45,22 @@ export class AloneRunner {
   async run(call: Call): Promise<string> {
     if (this.#isClosed) return UNAVAILABLE;
     let thrown: unknown;
+    /** Defined while the body runs. */
+    let running: NestedTransaction | undefined;
     // Its handle ends with it, so branches of a failed body that still run cannot write any more.
-    const nested = async (tx: TransactionContext & Partial<Pick<TransactionHandle, "finishOperations">>) => {
+    const nested = async (tx: NestedTransaction) => {
       const onCommit = tx.onCommit.bind(tx);
       tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
       try {
+        running = tx;
         const reply = await runBody(call, tx, this.#environment);
         await tx.finishOperations?.();
         return reply;
       } catch (error) {
         if (isAppError(error)) thrown = error;
         throw error;
+      } finally {
+        if (running === tx) running = undefined;
       }
     };
     const body = async (tx: TransactionContext) => {
@@ -58,11 +68,15 @@ export class AloneRunner {
       try {
         return await tx.nested(nested);
       } catch (error) {
+        // AP-23: it may wait for a later call of the same client.
+        if (isKhonsuError(error, "KHONSU_RETRY_OUTSIDE_TRANSACT")) call.position?.release();
         if (!isAppError(error)) throw error;
         // AP-2: the store would pass on an error whose reads it cannot validate, but not such a result.
-        return failureReply(call.name, error, this.#environment);
+        return failureReply(call, error, this.#environment);
       }
     };
+    const awaitsOwnPromise = () => running !== undefined && running.isAwaitingStore !== true;
+    const endHold = call.position && holdPosition(call.position, awaitsOwnPromise, this.#environment);
     try {
       return await this.#transact(call, body);
     } catch (error) {
@@ -72,10 +86,12 @@ export class AloneRunner {
             "KHONSU_TIMEOUT",
             `${call.name} did not finish within ${this.#environment.limits.timeoutMs} ms`,
           )
-        : failureReply(call.name, thrown ?? error, this.#environment);
+        : failureReply(call, thrown ?? error, this.#environment);
       if (call.outcome === undefined) return reply;
       // AP-7: another attempt with this id may have succeeded, or may still try to.
       return this.#transact(call, () => reply).catch((cause) => this.#storeFailed(cause));
+    } finally {
+      endHold?.();
     }
   }
 

@@ -17,22 +17,26 @@ export interface BatchedCall extends Call {
 }
 
 /**
- * @returns the replies to the first calls, which hold only if the transaction commits. The other calls did
- *   not fit into the batch (AP-5).
+ * @returns the replies, which hold only if the transaction commits. A call has none if it did not fit into
+ *   the batch (AP-5), or has to wait for its predecessor (AP-23).
  * @throws STALLED; the errors of the store
  */
 export async function runBatch(
   tx: TransactionContext,
   calls: readonly BatchedCall[],
   log: OutcomeLog,
-): Promise<string[]> {
+): Promise<(string | undefined)[]> {
   const { environment } = log;
   const { limits, runtime } = environment;
   const outcomes = new BatchOutcomes(log, tx);
-  const replies: string[] = [];
+  const replies: (string | undefined)[] = [];
   let endsAt: number | undefined;
   let bytes = 0;
   for (const call of calls) {
+    if (call.position?.mayJoin(replies) === false) {
+      replies.push(undefined);
+      continue;
+    }
     const key = call.outcome?.key;
     const finding = key === undefined ? undefined : outcomes.find(key);
     let reply = finding instanceof Promise ? await finding : finding;
@@ -48,12 +52,13 @@ export async function runBatch(
       if (end.kind !== "returned") tx.rollbackTo(SAVEPOINT);
       tx.release(SAVEPOINT);
       if (end.kind !== "evicted") {
-        reply = end.kind === "returned" ? end.reply : failureReply(call.name, end.error, environment);
+        reply = end.kind === "returned" ? end.reply : failureReply(call, end.error, environment);
         if (key !== undefined) outcomes.add(key, reply);
         bytes += scope.writtenBytes;
       }
     }
     if (reply === undefined && key !== undefined) outcomes.reserve(key);
+    if (reply !== undefined && call.position !== undefined) call.position.includedIn = replies;
     replies.push(reply ?? ALONE);
     bytes += reply?.length ?? 0;
     if (bytes >= limits.batchBytesMax || runtime.now() >= endsAt) break;

@@ -4,6 +4,7 @@ import { codeOf } from "@khonsu/core/errors";
 import { type AppFunction, type TableTypes, tablesIn, type User } from "../definition.ts";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
+import type { Position } from "../order/position.ts";
 import { errorReply, refusal, resultReply } from "../reply.ts";
 import type { OutcomeKey } from "./outcomes.ts";
 
@@ -22,6 +23,10 @@ export interface Call {
   readonly takeArguments: () => MaybePromise<unknown>;
   /** Undefined for a query, and for a call without an id. */
   readonly outcome: OutcomeKey | undefined;
+  /** Undefined for a query, and if the caller's mutations have no order. */
+  readonly position: Position | undefined;
+  /** Gets the error that a reply replaces by an id. Only a caller in the same process may have one. */
+  readonly onFailure: ((error: unknown) => void) | undefined;
 }
 
 /** Encodes the result inside the transaction, so that a result which cannot be sent rolls the call back. */
@@ -41,7 +46,11 @@ export async function runBody(call: Call, tx: TransactionContext, environment: E
 }
 
 /** AP-9: the reply to a call that has failed. Only an `AppError` says why. */
-export function failureReply(name: string, thrown: unknown, environment: Environment): string {
+export function failureReply(
+  { name, onFailure }: Pick<Call, "name" | "onFailure">,
+  thrown: unknown,
+  environment: Environment,
+): string {
   let error = thrown;
   try {
     if (isAppError(error)) return withinLimit(errorReply(error), environment);
@@ -50,6 +59,7 @@ export function failureReply(name: string, thrown: unknown, environment: Environ
   }
   const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
   environment.onEvent({ kind: "failed", name, id, error });
+  onFailure?.(error);
   return refusal("KHONSU_FUNCTION_FAILED", `${name} has failed; the log has the details under ${id}`, { id });
 }
 

@@ -6,6 +6,8 @@
 import { isKhonsuError } from "@khonsu/core";
 import { timeOfId } from "../call-id.ts";
 import type { Environment } from "../options.ts";
+import type { Position } from "../order/position.ts";
+import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
 import { ALONE, type BatchedCall, runBatch, STALLED } from "./batch.ts";
 import {
@@ -26,6 +28,11 @@ interface QueuedCall extends BatchedCall {
   readonly resolve: (reply: string) => void;
 }
 
+interface OpenCall {
+  readonly reply: Promise<string>;
+  readonly position: Position | undefined;
+}
+
 /**
  * The retries of a batch before it is halved. In a cluster, a transaction with fewer does not yield to
  * advisory locks, so the batches would starve every other writer of a hot row.
@@ -40,9 +47,9 @@ export class MutationQueue {
   readonly #alone: AloneRunner;
   readonly #environment: Environment;
   /** Oldest first. */
-  readonly #waiting: QueuedCall[] = [];
+  #waiting: QueuedCall[] = [];
   /** The open calls that have ids. A batch does not search its own chunks, so it must not hold one twice. */
-  readonly #open = new Map<string, Promise<string>>();
+  readonly #open = new Map<string, OpenCall>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
   /** How far the time in an id has been ahead of the runtime's clock at most. Undefined before the first. */
@@ -62,24 +69,27 @@ export class MutationQueue {
   add(call: Call): Promise<string> {
     const key = call.outcome?.key;
     if (key === undefined) return this.#enqueue(call);
-    let reply = this.#open.get(key);
-    if (reply === undefined) {
-      reply = this.#enqueue(call);
-      this.#open.set(key, reply);
-      const offsetMs = timeOfId(key) - this.#environment.runtime.now();
-      this.#idOffsetMs = Math.max(this.#idOffsetMs ?? offsetMs, offsetMs);
+    const open = this.#open.get(key);
+    if (open !== undefined) {
+      if (open.position !== undefined) call.position?.releaseWith(open.position);
+      return open.reply;
     }
+    const reply = this.#enqueue(call);
+    this.#open.set(key, { reply, position: call.position });
+    const offsetMs = timeOfId(key) - this.#environment.runtime.now();
+    this.#idOffsetMs = Math.max(this.#idOffsetMs ?? offsetMs, offsetMs);
     return reply;
   }
 
   /** Whether the queue has had no call since this time of the runtime's clock, and has none now. */
   isIdleSince(time: number): boolean {
-    return this.#usedAt < time && this.#draining === undefined;
+    return this.#usedAt < time && this.#draining === undefined && this.#waiting.length === 0;
   }
 
   /** Finishes the current batch, and refuses the other calls. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#wake();
     await this.#draining;
   }
 
@@ -90,7 +100,7 @@ export class MutationQueue {
 
   #enqueue(call: Call): Promise<string> {
     const { limits, runtime } = this.#environment;
-    const { name, definition, tables, user, takeArguments, outcome } = call;
+    const { name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
     this.#usedAt = runtime.now();
     const expiresAt = this.#usedAt + limits.timeoutMs;
     return new Promise((resolve) => {
@@ -102,23 +112,52 @@ export class MutationQueue {
         user,
         takeArguments,
         outcome,
+        position,
+        onFailure,
         isEvicted,
         expiresAt,
         resolve,
       });
-      this.#draining ??= this.#drain();
+      this.#wake();
     });
   }
 
+  readonly #wake = (): void => {
+    if (this.#waiting.length > 0) this.#draining ??= this.#drain();
+  };
+
   async #drain(): Promise<void> {
-    const { limits, nextTurn } = this.#environment;
-    while (this.#waiting.length > 0) {
+    do {
       // The calls that arrive in this turn join the batch, and the node's timers and sockets are served.
-      await new Promise<void>(nextTurn);
-      this.#waiting.unshift(...(await this.#commit(this.#waiting.splice(0, limits.batchCallsMax))));
+      await new Promise<void>(this.#environment.nextTurn);
+      const calls = this.#takeBatch();
+      if (calls.length === 0) break;
+      const left = await this.#commit(calls);
+      if (left.length > 0) this.#waiting = [...left, ...this.#waiting];
       await this.#removeExpiredOutcomes();
-    }
+    } while (this.#waiting.length > 0);
     this.#draining = undefined;
+  }
+
+  /** AP-23: takes the oldest calls that may run. Those that wait for a predecessor stay in their order. */
+  #takeBatch(): QueuedCall[] {
+    const [batch, blocked]: [QueuedCall[], QueuedCall[]] = [[], []];
+    let count = 0;
+    for (const call of this.#waiting) {
+      if (batch.length === this.#environment.limits.batchCallsMax) break;
+      count++;
+      const { position } = call;
+      const isTaken = position === undefined || position.mayJoin(batch) || this.#isClosed;
+      if (isTaken) batch.push(call);
+      else if (position.previous!.isLost) this.#reply(call, OUT_OF_ORDER);
+      else {
+        if (position.previous!.includedIn !== blocked) void position.previous!.changed().then(this.#wake);
+        blocked.push(call);
+      }
+      if (position !== undefined) position.includedIn = isTaken ? batch : blocked;
+    }
+    this.#waiting = blocked.concat(this.#waiting.slice(count));
+    return batch;
   }
 
   /** Runs the calls as one transaction, or else in halves. Returns those that are left for the next batch. */
@@ -128,7 +167,7 @@ export class MutationQueue {
     if (calls.length === 0) return [];
     const options = { ...SERIALIZABLE, maxRetries: BATCH_RETRIES, timeout: environment.limits.timeoutMs };
     const onlyReserves = calls.every(({ isEvicted }) => isEvicted);
-    let replies: string[] = [];
+    let replies: (string | undefined)[] = [];
     let failure: { readonly error: unknown } | undefined;
     try {
       await this.#store.transact(async (tx) => {
@@ -142,9 +181,10 @@ export class MutationQueue {
     for (const [i, call] of calls.entries()) {
       const reply = replies[i];
       const isReserved = call.outcome === undefined || (failure === undefined && reply === ALONE);
+      const mayRunAlone = call.isEvicted && isReserved && call.position?.previous === undefined;
       if (reply && isDoubtful) this.#reply(call, IN_DOUBT);
       else if (reply && failure === undefined) this.#reply(call, reply);
-      else if (call.isEvicted && isReserved) void this.#alone.run(call).then((own) => this.#reply(call, own));
+      else if (mayRunAlone) void this.#alone.run(call).then((own) => this.#reply(call, own));
       else left.push(call);
     }
     return failure === undefined || failure.error === STALLED

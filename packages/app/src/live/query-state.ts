@@ -1,6 +1,7 @@
 /** Turns the replies of a subscription into the states that its consumer sees. */
 import { resultOf } from "../reply.ts";
-import type { Watch, WatchRequest } from "./watch.ts";
+import { expanded } from "./shared-start.ts";
+import type { Watch, WatchHandle, WatchRequest } from "./watch.ts";
 
 /** The state of a subscription. Check `status` to narrow the type of `data`. */
 export type QueryState<R> = {
@@ -25,7 +26,8 @@ export function watchParts(
   watch: Watch,
   request: WatchRequest,
   listener: (state: QueryState<readonly unknown[]>) => void,
-): () => void {
+): WatchHandle {
+  let cause: unknown;
   let state: QueryState<readonly unknown[]> = LOADING;
   let parts: readonly Part[] = [];
   const report = (next: typeof state): void => {
@@ -38,7 +40,7 @@ export function watchParts(
     }
   };
   const show = (next: readonly Part[]): void => {
-    if (state.connected && next.every((part, i) => part === parts[i])) return;
+    if (state.connected && next.length === parts.length && next.every((part, i) => part === parts[i])) return;
     parts = next;
     const error = parts.find((part) => part.error !== undefined)?.error;
     if (error !== undefined) report({ status: "error", data: undefined, error, connected: true });
@@ -48,12 +50,21 @@ export function watchParts(
     if (connected !== state.connected) report({ ...state, connected });
   };
   return watch(request, {
+    takesAbbreviations: true,
     onReplies(replies) {
       if (replies.every((reply) => reply === "")) onConnectionChange(true);
-      else show(replies.map((reply, i) => (reply === "" ? parts[i]! : partOf(reply, parts[i]))));
+      else
+        show(
+          replies.map((reply, i) =>
+            reply === "" ? parts[i]! : partOf(expanded(reply, parts[i]?.reply), parts[i], cause),
+          ),
+        );
     },
-    onEnd: (reply) => show([partOf(reply, parts[0])]),
+    onEnd: (reply) => show([partOf(reply, parts[0], cause)]),
     onConnectionChange,
+    onFailure(error) {
+      cause = error;
+    },
   });
 }
 
@@ -64,10 +75,10 @@ interface Part {
 }
 
 /** A node sends all parts again after a reconnection. */
-function partOf(reply: string, previous: Part | undefined): Part {
+function partOf(reply: string, previous: Part | undefined, cause: unknown): Part {
   if (reply === previous?.reply) return previous;
   try {
-    return { reply, result: resultOf(reply) };
+    return { reply, result: resultOf(reply, cause) };
   } catch (error) {
     return { reply, error: error as Error };
   }

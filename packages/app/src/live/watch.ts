@@ -7,14 +7,22 @@ export interface WatchRequest {
 }
 
 export interface WatchListener {
-  /** The reply of each part; "" if it has not changed. */
+  /** Whether replies may be abbreviated, as `shared-start.ts` describes. */
+  readonly takesAbbreviations?: boolean;
+  /** The reply of each part; "" if it equals the last reply at the same position. */
   onReplies(replies: readonly string[]): void;
   /** The subscription has ended with this error reply. */
   onEnd(reply: string): void;
   onConnectionChange(connected: boolean): void;
-  /** A promise while the consumer is behind. The query does not run again until it resolves. */
-  ready?(): Promise<void> | undefined;
+  /** The error behind the next `KHONSU_FUNCTION_FAILED`. Only a listener in the same process gets it. */
+  onFailure?(error: unknown): void;
 }
 
-/** Starts a subscription, and returns the function that stops it. The listener is never called at once. */
-export type Watch = (request: WatchRequest, listener: WatchListener) => () => void;
+export interface WatchHandle {
+  stop(): void;
+  /** Replaces the parts by more parts. Replies for the former ones may still arrive. */
+  extend(parts: readonly string[]): void;
+}
+
+/** Starts a subscription. The listener is never called at once. */
+export type Watch = (request: WatchRequest, listener: WatchListener) => WatchHandle;

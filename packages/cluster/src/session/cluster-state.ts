@@ -14,7 +14,7 @@ import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../placement/placement.ts";
 import type { OwnClaim } from "../ports/claim-request.ts";
-import type { ReadTime, ServedResponse } from "../ports/messages.ts";
+import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import {
@@ -167,6 +167,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** The keys of which the program may have seen a newer version than the one that writes are based on. */
   #outdatedKeys: Set<string> | undefined = undefined;
   #isRenewed = false;
+  #openRequests = 0;
   /** Under read committed, the timestamp of the first read in each shard. */
   #firstReadTimes: Map<number, CommitTimestamp> | undefined = undefined;
   #tables: TableReads | undefined = undefined;
@@ -192,6 +193,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
   get isCertified(): boolean {
     const isStrict = this.isolation === "serializable" && this.consistency === "strict";
     return isStrict && this.#options.certifiesReads && this.reads.shards().length > 0;
+  }
+
+  /** @internal */
+  override get isAwaitingStore(): boolean {
+    return this.#openRequests > 0 || super.isAwaitingStore;
   }
 
   /** The value of `key` for this transaction, including its own writes. */
@@ -637,7 +643,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
     const time: ReadTime = { kind: "newest", timestamp: this.observed };
     const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
-    return this.#expect("read", await this.host.shards.ask(shard, sent));
+    return this.#expect("read", await this.#request(shard, sent));
   }
 
   /** The newest version of a key that was not read, for the baseline of its write. */
@@ -647,8 +653,16 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchIdentities({ epoch, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const response = await this.host.shards.ask(shard, { kind: "identities", keys, epoch });
+    const response = await this.#request(shard, { kind: "identities", keys, epoch });
     return this.#expect("identities", response).identities;
+  }
+
+  #request(shard: number, request: ShardRequest): Promise<ServedResponse> {
+    const response = this.host.shards.ask(shard, request);
+    const onEnd = () => this.#openRequests--;
+    this.#openRequests++;
+    response.then(onEnd, onEnd);
+    return response;
   }
 
   /** @throws KeysMoved if the response says that the key map is too old. The client then has a newer one. */
@@ -699,7 +713,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isFresh = this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0;
     this.reads.requests++;
     const sent = { kind: "read", time, isFresh, request, epoch } as const;
-    const served = await this.host.shards.ask(shard, sent);
+    const served = await this.#request(shard, sent);
     if (served.kind === "snapshot-too-old") {
       this.observe(served.floor);
       const message = `The snapshot is below the GC threshold ${served.floor}, so its versions are purged`;

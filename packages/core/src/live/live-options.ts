@@ -52,6 +52,14 @@ export interface LiveQuery<R> extends AsyncIterableIterator<R>, Disposable, Asyn
   [Symbol.asyncIterator](): LiveQuery<R>;
 }
 
+/** A live query whose consumer chooses the time of each run. All live queries have these methods. */
+export interface SteppedQuery<R> extends LiveQuery<R> {
+  /** Resolves once data that the last run has read may have changed, or `outdate` is called. */
+  changed(): Promise<void>;
+  /** Lets `next` run the body without waiting for a change. */
+  outdate(): void;
+}
+
 /** A store with live queries, whose transactions have the type `T`. */
 export interface LiveStore<T> {
   live<R>(body: (tx: T) => R | Promise<R>, options?: LiveOptions): LiveQuery<R>;

@@ -10,7 +10,7 @@ import { type AttemptObserver, pause, runAttempts } from "../transaction/transac
 import type { ScopedState } from "../transaction/transaction-state.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { LiveHost } from "./live-host.ts";
-import type { LiveOptions, LiveQuery } from "./live-options.ts";
+import type { LiveOptions, LiveQuery, SteppedQuery } from "./live-options.ts";
 import { type NextTurn, nextTurnOf } from "./next-turn.ts";
 
 const OPTIONS = ["signal", "interval", "onConnectionChange"];
@@ -37,7 +37,7 @@ export function live<S extends ScopedState, T, R>(
   return new RunningQuery(host, body, options);
 }
 
-class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
+class RunningQuery<S extends ScopedState, T, R> implements SteppedQuery<R> {
   connected = true;
   readonly #host: LiveHost<S, T>;
   readonly #body: (tx: T) => R | Promise<R>;
@@ -59,6 +59,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     },
   };
   #isRunning = false;
+  #isOutdated = false;
   #isDone = false;
 
   constructor(host: LiveHost<S, T>, body: (tx: T) => R | Promise<R>, options: LiveOptions) {
@@ -93,6 +94,15 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     return !this.#isDone && !watch.isDue && (this.#host.validateReads?.() ?? true);
   }
 
+  changed(): Promise<void> {
+    return this.#watch!.changed;
+  }
+
+  outdate(): void {
+    this.#isOutdated = true;
+    this.#watch?.end();
+  }
+
   async return(): Promise<IteratorResult<R, undefined>> {
     this[Symbol.dispose]();
     await this.#queue;
@@ -118,7 +128,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
     const watch = this.#watch;
     const last = this.#startedAt;
     try {
-      if (last !== undefined) {
+      if (last !== undefined && !this.#isOutdated) {
         // The result of a body without reads never changes.
         if (watch?.unwatch === undefined) throw RETURNED;
         await watch.changed;
@@ -127,6 +137,7 @@ class RunningQuery<S extends ScopedState, T, R> implements LiveQuery<R> {
       }
       this.#startedAt = runtime.now();
       this.#isRunning = true;
+      this.#isOutdated = false;
       const value = await runAttempts(this.#host, this.#body, RUN, {}, this.#abort, this.#observer);
       this.#isRunning = false;
       return this.#isDone ? DONE : { done: false, value };

@@ -300,6 +300,16 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     return this.state.finishOperations();
   }
 
+  /** Whether an operation waits for a response of the store. @internal */
+  get isAwaitingStore(): boolean {
+    return this.state.isAwaitingStore;
+  }
+
+  /** Calls `check` before each operation of the transaction, which fails if it throws. @internal */
+  guardOperations(check: (() => void) | undefined): void {
+    this.state.guard = check;
+  }
+
   /** See `ScopedState.atomically`. @internal */
   atomically(steps: readonly (() => unknown)[]): MaybePromise<void> {
     this.state.checkUsable(this.scope);

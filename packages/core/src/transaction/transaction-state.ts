@@ -86,6 +86,8 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   declare wantsRetry: boolean;
   declare commitHooks: ((timestamp: CommitTimestamp) => void)[] | undefined;
   declare rollbackHooks: (() => void)[] | undefined;
+  /** See `TransactionHandle.guardOperations`. @internal */
+  declare guard: (() => void) | undefined;
   /** Undefined before the first savepoint, because few transactions have one. */
   declare private savepointsMade: Savepoint[] | undefined;
   declare private lastScope: number;
@@ -102,6 +104,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
     this.wantsRetry = false;
     this.commitHooks = undefined;
     this.rollbackHooks = undefined;
+    this.guard = undefined;
     this.savepointsMade = undefined;
     this.lastScope = 0;
     this.queue = undefined;
@@ -119,6 +122,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   checkUsable(scope: number): void {
     if (this.status !== "open" || this.scope !== scope || this.host.stopped !== undefined)
       throw this.unusable();
+    this.guard?.();
   }
 
   checkWritable(scope: number): void {
@@ -219,6 +223,11 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
         if (failure !== undefined) throw failure.reason;
       },
     );
+  }
+
+  /** @internal */
+  get isAwaitingStore(): boolean {
+    return this.queue?.isIdle === false;
   }
 
   /** Whether a body that has returned leaves nothing to wait for. @internal */

@@ -2,7 +2,15 @@
 // The processes run different versions. A call or its reply may be lost, and a copy may arrive much later.
 
 import { type App, type CallRequest, type RunningApp, startApp } from "@khonsu/app";
-import { type ForwardedCall, Forwarder, serveForwarded, UNAVAILABLE } from "@khonsu/app/internal";
+import {
+  ClientOrder,
+  type ForwardedCall,
+  Forwarder,
+  OUT_OF_ORDER,
+  routeFor,
+  serveForwarded,
+  UNAVAILABLE,
+} from "@khonsu/app/internal";
 import { isKhonsuError } from "@khonsu/core";
 import { ensure } from "../../failure.ts";
 import type { Prng } from "../../prng.ts";
@@ -14,12 +22,18 @@ const EPOCH_MS = 1_700_000_000_000;
 /** A sender gives up after this many milliseconds. */
 const SILENCE_MS = 1500;
 /** Shorter than some calls are resent or delayed, in simulated milliseconds. */
-const RETENTION_MS = 1200;
+export const RETENTION_MS = 1200;
 
 interface Served {
   readonly app: App;
   readonly running: RunningApp;
   readonly forwarder: Forwarder;
+}
+
+/** The node's end of a connection. It stays silent if the process that has accepted it is gone. */
+export interface SocketEnd {
+  call(request: CallRequest, respond: (reply: string) => void): void;
+  resume(respond: () => void): void;
 }
 
 export class AppNodes {
@@ -54,6 +68,31 @@ export class AppNodes {
   /** Rejects if no reply arrives. */
   call(node: number, request: CallRequest): Promise<string> {
     return this.#exchange(undefined, node, (served) => respond(served, request), UNAVAILABLE);
+  }
+
+  accept(node: number): SocketEnd {
+    const { process } = this.#cluster.machine(node);
+    if (process === undefined) return { call() {}, resume() {} };
+    const order = new ClientOrder(process, { isResent: true });
+    const serve = async (request: CallRequest): Promise<string> => {
+      const served = this.#cluster.machine(node).process === process ? this.#servedOn(node) : undefined;
+      if (served === undefined) {
+        order.noteReply(UNAVAILABLE);
+        return UNAVAILABLE;
+      }
+      const definition = served.app.functions[request.name]!;
+      if (definition.kind === "query") return respond(served, request);
+      if (order.isSuspended) return OUT_OF_ORDER;
+      const route = routeFor(definition.route, request.args);
+      const position = order.add(route);
+      const reply = await served.forwarder.respond(request, definition, served.running, position);
+      order.end(route, position, reply);
+      return reply;
+    };
+    return {
+      call: (request, onReply) => process.run(() => void serve(request).then(onReply)),
+      resume: (onResumed) => process.run(() => order.resume(onResumed)),
+    };
   }
 
   confirm(node: number, request: CallRequest & { readonly id: string }): void {
@@ -115,7 +154,8 @@ export class AppNodes {
       nodeOf: (key) => node.replicaOf(node.router.placement.shardOf(key))?.consensus.status().leader,
       send: (to, body) =>
         new Promise((resolve, reject) => {
-          const serve = (served: Served) => serveForwarded(body, (call) => respond(served, call));
+          const serve = ({ app, forwarder, running }: Served) =>
+            serveForwarded(body, (call) => forwarder.respondToPeer(call, app.functions[call.name]!, running));
           this.#exchange(self, to, serve, "").then(
             (response) => runtime.run(() => resolve(response)),
             (error) => runtime.run(() => reject(error)),

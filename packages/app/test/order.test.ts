@@ -1,0 +1,99 @@
+/** AP-23: the mutations of one client on one route are applied in the order of their calls. */
+import { describe, expect, test } from "vitest";
+import { z } from "zod";
+import { type AppLimits, app } from "../src/index.ts";
+import { Account, add, type Body, bank, type Context } from "./bank.ts";
+import { cluster, embedded, resultsOf, STORES, start, type TestStore } from "./stores.ts";
+
+/** Its result is its position among the calls that were applied. */
+const count = (context: Pick<Context, "tables">) => add(context, "count", 1);
+const alone: Body = (context) => {
+  context.tx.savepoint("alone");
+  return count(context);
+};
+
+async function perform(subject: TestStore, bodies: Body[], limits: Partial<AppLimits> = {}) {
+  const commits = new Set<number>();
+  const noted = bodies.map(
+    (body): Body =>
+      (context) => {
+        context.tx.onCommit((timestamp) => commits.add(timestamp));
+        return body(context);
+      },
+  );
+  const { running } = await start(bank(...noted), subject, limits);
+  const [ann, startedAt, durations] = [running.as({ id: "ann" }), subject.runtime.now(), [] as number[]];
+  const calls = bodies.map((_, i) =>
+    ann.perform(i).finally(() => (durations[i] = subject.runtime.now() - startedAt)),
+  );
+  return { results: await resultsOf(subject, calls), commitCount: commits.size, durations };
+}
+
+describe.each(STORES)("on %s", (_, open) => {
+  test("the calls behind an evicted one wait for it, and then share a commit", async () => {
+    await using subject = await open();
+    const sleeps: Body = async (context) => (await subject.runtime.sleep(300)) ?? count(context);
+    const bodies = [count, alone, count, count, sleeps, count, count, count];
+    expect(await perform(subject, bodies)).toMatchObject({
+      results: [1, 2, 3, 4, 5, 6, 7, 8],
+      commitCount: 5,
+    });
+  });
+
+  test("a call that awaits its own promise keeps its position for a second", async () => {
+    await using subject = await open();
+    const sleeps: Body = async (context) => (await subject.runtime.sleep(3000)) ?? count(context);
+    const { results, durations } = await perform(subject, [sleeps, count, count]);
+    expect([results, Math.floor(durations[1]! / 500)]).toEqual([[3, 1, 2], 2]);
+  });
+
+  test("a call that waits in retry gives up its position at once", async () => {
+    await using subject = await open();
+    const waits: Body = async (context) =>
+      (await context.tables.accounts.get("count")) ? count(context) : context.tx.retry();
+    const { results, durations } = await perform(subject, [waits, count]);
+    expect([results, durations[1]! < 500]).toEqual([[2, 1], true]);
+  });
+
+  test("a slow validator keeps its call's position, and a refused call passes its predecessor's on", async () => {
+    await using subject = await open();
+    const { mutation, define } = app({ tables: { accounts: Account } });
+    const args = z.int().refine(async (ms) => (await subject.runtime.sleep(ms)) ?? ms !== 1);
+    const { running } = await start(define({ count: mutation({ args, run: count }) }), subject);
+    const ann = running.as({ id: "ann" });
+    const calls = [300, 1, 0, 100].map((ms) => ann.count(ms));
+    expect(await resultsOf(subject, calls)).toEqual([1, "KHONSU_INVALID_ARGUMENTS", 2, 3]);
+  });
+});
+
+test("other clients and other routes do not wait", async () => {
+  await using subject = await embedded();
+  const { mutation, define } = app({ tables: { accounts: Account } });
+  const definition = define({
+    slow: mutation({ run: async (context) => (await subject.runtime.sleep(500)) ?? count(context) }),
+    fast: mutation({ run: count }),
+    elsewhere: mutation({ route: "other", run: count }),
+  });
+  const { running } = await start(definition, subject);
+  const [ann, again] = [running.as({ id: "ann" }), running.as({ id: "ann" })];
+  const results = await resultsOf(subject, [ann.slow(), ann.fast(), ann.elsewhere(), again.fast()]);
+  expect(results.slice(0, 2)).toEqual([3, 4]);
+});
+
+test("a call keeps its position for as long as its reads wait for the cluster", async () => {
+  await using subject = await cluster();
+  const { nodes, runtime } = subject;
+  let isCut = false;
+  const interrupted: Body = async (context) => {
+    context.tx.savepoint("alone");
+    if (!isCut) {
+      isCut = true;
+      nodes.isolate(1);
+      runtime.schedule(2500, () => nodes.heal());
+    }
+    await context.tx.has("elsewhere/key");
+    return count(context);
+  };
+  const { results, durations } = await perform(subject, [interrupted, count], { timeoutMs: 60_000 });
+  expect([results, durations[0]! > 2500]).toEqual([[1, 2], true]);
+});
