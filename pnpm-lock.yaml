@@ -592,13 +592,13 @@ importers:
       '@standard-schema/spec':
         specifier: ^1.1.0
         version: 1.1.0
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
     devDependencies:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
       zod:
         specifier: ^4.6.7
         version: 4.6.7
@@ -762,6 +762,9 @@ importers:
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
+      esbuild:
+        specifier: ^0.28.2
+        version: 0.28.2
       happy-dom:
         specifier: ^20.0.0
         version: 20.14.6
@@ -771,6 +774,9 @@ importers:
       react-dom:
         specifier: ^19.3.1
         version: 19.3.1(react@19.3.1)
+      vite:
+        specifier: ^8.3.8
+        version: 8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1)
       zod:
         specifier: ^4.6.7
         version: 4.6.7

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { build } from "esbuild";
 import type { SignIn } from "./sign-in.ts";
 
@@ -15,6 +15,9 @@ export async function startWebServer(origin: string, nodeAddress: string, signIn
     // The page's tsconfig.json needs the checkout.
     tsconfigRaw: { compilerOptions: { jsx: "react-jsx" } },
     bundle: true,
+    // The client loads Arrow only if a function takes or returns an Arrow value.
+    splitting: true,
+    outdir: PAGE,
     minify: true,
     write: false,
     format: "esm",
@@ -23,9 +26,10 @@ export async function startWebServer(origin: string, nodeAddress: string, signIn
   const files = new Map([
     ["/", { type: "text/html", body: await readFile(join(PAGE, "index.html"), "utf8") }],
     ["/style.css", { type: "text/css", body: await readFile(join(PAGE, "style.css"), "utf8") }],
-    ["/main.js", { type: "text/javascript", body: outputFiles[0]!.text }],
     ["/jwks.json", { type: "application/json", body: JSON.stringify(signIn.keySet) }],
   ]);
+  for (const { path, text } of outputFiles)
+    files.set(`/${basename(path)}`, { type: "text/javascript", body: text });
   const server = createServer(async ({ method, url = "" }, response) => {
     const [path = "", search] = url.split("?");
     const name = new URLSearchParams(search).get("name");

@@ -67,4 +67,7 @@ test.skipIf(browser === undefined)("two users are served through a redeployment 
   await shows(bob, "at most 2 tickets");
   for (const page of [ann, bob]) await shows(page, "Gala 98 left");
   expect(errors).toEqual([]);
+  const loaded = await ann.evaluate(() => performance.getEntriesByType("resource").map(({ name }) => name));
+  expect(loaded.join()).toContain("main.js");
+  expect(loaded.join(), "no value of this app needs Arrow").not.toContain("codec");
 });

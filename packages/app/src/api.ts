@@ -1,5 +1,6 @@
 /** The object through which a program calls an app. Its type is derived from the app's, as a whole. */
 import type { Page } from "@khonsu/core";
+import { startWithCodec, WaitingCalls } from "./arrow/waiting.ts";
 import { toJson } from "./json.ts";
 import { type PagedRows, PageList, type PageRange, type PageSubscription } from "./live/page-list.ts";
 import { type QueryState, watchParts } from "./live/query-state.ts";
@@ -93,12 +94,13 @@ export function isFunctionName(name: string): boolean {
 
 /** A remote caller has only the app's type, so every valid name is a method. */
 export function apiOf<A extends AppType>(channel: Channel): Api<A> {
+  const calls = new WaitingCalls(channel.call);
   const methods = new Map<string | symbol, unknown>();
   return new Proxy({} as Api<A>, {
     get(own, name) {
       if (Object.hasOwn(own, name)) return Reflect.get(own, name);
       if (!methods.has(name) && typeof name === "string" && isFunctionName(name))
-        methods.set(name, methodOf(name, channel));
+        methods.set(name, methodOf(name, calls, channel.watch));
       return methods.get(name);
     },
   });
@@ -106,11 +108,12 @@ export function apiOf<A extends AppType>(channel: Channel): Api<A> {
 
 function methodOf(
   name: string,
-  { call, watch }: Channel,
+  calls: WaitingCalls<ChannelCall>,
+  watch: Watch,
 ): Subscribable<unknown, unknown> & Pageable<object, unknown> {
   const method = (args: unknown): Promise<unknown> => {
     try {
-      const open = call(name, args === undefined ? args : toJson(args));
+      const open = calls.call(name, args);
       const result: Promise<unknown> & { [CHANNEL_CALL]?: ChannelCall } = open.reply.then((reply) =>
         resultOf(reply, open.cause),
       );
@@ -120,11 +123,13 @@ function methodOf(
       return Promise.reject(error);
     }
   };
+  const subscribe = (args: unknown, listener: (state: QueryState<unknown>) => void) =>
+    watchParts(watch, { name, parts: [args === undefined ? "" : toJson(args)] }, (state) =>
+      listener(state.status === "ready" ? { ...state, data: state.data[0] } : state),
+    );
   return Object.assign(method, {
-    subscribe: (args, listener) =>
-      watchParts(watch, { name, parts: [args === undefined ? "" : toJson(args)] }, (state) =>
-        listener(state.status === "ready" ? { ...state, data: state.data[0] } : state),
-      ).stop,
-    subscribePages: (args, pageSize, listener) => new PageList(watch, name, args, pageSize, listener),
+    subscribe: (args, listener) => startWithCodec(() => subscribe(args, listener), listener).stop,
+    subscribePages: (args, pageSize, listener) =>
+      startWithCodec(() => new PageList(watch, name, args, pageSize, listener), listener),
   } satisfies ReturnType<typeof methodOf>);
 }

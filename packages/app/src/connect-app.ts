@@ -1,5 +1,5 @@
 /** Calls the app of a cluster over a WebSocket, from a browser or from Node. */
-import { systemRuntime } from "@khonsu/core";
+import { systemRuntime } from "@khonsu/core/platform";
 import { type Api, type AppType, apiOf } from "./api.ts";
 import { AppClient } from "./connection/app-client.ts";
 import { HandshakeCheck } from "./connection/handshake-check.ts";

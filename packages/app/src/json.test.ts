@@ -1,7 +1,11 @@
 import { runInNewContext } from "node:vm";
 import { RecordBatch, Table, tableFromArrays, tableToIPC } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
+import * as codec from "./arrow/codec.ts";
+import { provideCodec } from "./arrow/on-demand.ts";
 import { fromJson, toJson } from "./json.ts";
+
+provideCodec(codec);
 
 test.each<[unknown, string]>([
   [{ a: [1, "é", null, true] }, '{"a":[1,"é",null,true]}'],

@@ -3,16 +3,30 @@
  * with `$`, such as `{"$bigint":"7"}`. Ordinary JSON therefore means what it says, and curl can send it.
  * Stored outcomes have this format too, so a tag never changes its meaning.
  */
-import { isDate, isFloat32Array, isRecordBatch, isTable, isUint8Array } from "@khonsu/core/internal";
-import { decodeForeign, encodeBatches, toRecordBatch } from "@khonsu/core/values";
-import { Table } from "apache-arrow";
+import type { RecordBatch, Table } from "@khonsu/core/apache-arrow";
+import { isDate, isFloat32Array, isRecordBatch, isTable, isUint8Array } from "@khonsu/core/platform";
+import { decoder, encoder } from "./arrow/on-demand.ts";
 
 /** Ends cycles, and keeps deep input from exhausting the stack. */
 const DEPTH_MAX = 64;
 
+let arrowValueCount = 0;
+
 /** @throws TypeError for a function, a symbol, a promise, a map, a set or a cycle */
 export function toJson(value: unknown): string {
   return JSON.stringify(encode(value, 0));
+}
+
+/** Like `toJson`, but the Arrow values are encoded only by `text`. Everything else is copied at once. */
+export function toJsonLater(value: unknown): { readonly hasArrowValue: boolean; text(): string } {
+  const before = arrowValueCount;
+  const encoded = encode(value, 0);
+  return { hasArrowValue: arrowValueCount > before, text: () => JSON.stringify(encoded) };
+}
+
+/** Whether decoding the JSON in the text may need the codec. Within a string, the quotes would be escaped. */
+export function hasArrowValue(text: string): boolean {
+  return text.includes('{"$batch":"') || text.includes('{"$table":"');
 }
 
 /** @throws SyntaxError, TypeError; KhonsuError for invalid Arrow data */
@@ -46,13 +60,18 @@ function encodeObject(value: object, depth: number): unknown {
   if (isDate(value)) return { $date: value.toISOString() };
   if (isUint8Array(value)) return { $bytes: toBase64(value) };
   if (isFloat32Array(value)) return { $vector: encode([...value], depth) };
-  if (isRecordBatch(value)) return { $batch: toBase64(encodeBatches([toRecordBatch(value)])) };
-  if (isTable(value)) return { $table: toBase64(encodeBatches([toRecordBatch(value)])) };
+  if (isRecordBatch(value)) return { $batch: arrowValue(value) };
+  if (isTable(value)) return { $table: arrowValue(value) };
   if ("toJSON" in value && typeof value.toJSON === "function") return encode(value.toJSON(), depth);
   // The contents of maps, promises, errors and the like are not properties, and would be lost silently.
   const kind = Object.prototype.toString.call(value);
   if (kind !== "[object Object]") throw new TypeError(`Cannot encode ${kind}`);
   return encodeProperties(value, depth);
+}
+
+function arrowValue(value: RecordBatch | Table): { toJSON(): string } {
+  arrowValueCount++;
+  return { toJSON: () => toBase64(encoder().encode(value)) };
 }
 
 function encodeProperties(value: object, depth: number): object {
@@ -106,9 +125,9 @@ function decodeTagged(tag: string, content: unknown, depth: number): unknown {
     case "$bytes":
       return fromBase64(content);
     case "$batch":
-      return decodeForeign(fromBase64(content));
+      return decoder().decodeBatch(fromBase64(content));
     case "$table":
-      return new Table(decodeForeign(fromBase64(content)));
+      return decoder().decodeTable(fromBase64(content));
     default:
       return undefined;
   }

@@ -3,6 +3,8 @@
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import { type Api, apiOf } from "./api.ts";
+import * as codec from "./arrow/codec.ts";
+import { provideCodec } from "./arrow/on-demand.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
@@ -71,6 +73,7 @@ export async function deployApp<A extends App>(
   options: StartAppOptions,
   control: DeploymentControl,
 ): Promise<RunningApp<A>> {
+  provideCodec(codec);
   const environment = environmentOf(options);
   await prepareStore(app, store, environment, control);
   const routes = new OutcomeRoutes(app, store, environment);

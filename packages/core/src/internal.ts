@@ -65,5 +65,5 @@ export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-
 export { silence } from "./transaction/operation-queue.ts";
 export { checkCount } from "./transaction/options.ts";
 export { andThen, untilAborted } from "./transaction/promise.ts";
-export { isDate, isFloat32Array, isMap, isRecordBatch, isTable, isUint8Array } from "./value-kinds.ts";
+export { isDate, isFloat32Array, isMap, isUint8Array } from "./value-kinds.ts";
 export { varintSize, writeVarint } from "./varint.ts";

@@ -1,5 +1,6 @@
 /** A live query as a React external store. It runs only while React is subscribed. */
-import { isKhonsuError, type LiveStore } from "@khonsu/core";
+import type { LiveStore } from "@khonsu/core";
+import { isKhonsuError } from "@khonsu/core/errors";
 import { shareStructure } from "./share-structure.ts";
 
 /** The state of a live query. Check `status`, or `loading`, to narrow the type of `data`. */

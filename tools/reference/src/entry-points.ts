@@ -30,6 +30,7 @@ const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", 
 /** These only connect the packages of this project. So does `core/tables`, but public types refer to it. */
 const INTERNAL = [
   "@khonsu/core/apache-arrow",
+  "@khonsu/core/platform",
   "@khonsu/core/replication",
   "@khonsu/cluster/time-format",
   "@khonsu/cluster/wire",

@@ -1,5 +1,6 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
+import { WaitingMessages } from "../arrow/waiting.ts";
 import type { WatchRequest } from "../live/watch.ts";
 import type { Attempt, AttemptListener, Connection } from "../open-call.ts";
 import { errorCodeOf, OUT_OF_ORDER, refusal } from "../reply.ts";
@@ -89,13 +90,17 @@ export class Link implements Connection {
       if (handshakes !== undefined) handshakes.hasConnected = true;
       this.#flush();
     });
-    socket.addEventListener("message", ({ data }) => this.#receive(DECODER.decode(data as ArrayBuffer)));
+    const waiting = new WaitingMessages();
+    socket.addEventListener("message", ({ data }) => {
+      const message = DECODER.decode(data as ArrayBuffer);
+      waiting.pass(message, () => this.#receive(message));
+    });
     const onBreak = (): void => {
       if (this.isEnded || handshakes === undefined || handshakes.hasConnected) this.close();
       else void handshakes.refusal().then((refused) => this.close(refused));
     };
-    socket.addEventListener("close", onBreak);
-    socket.addEventListener("error", onBreak);
+    socket.addEventListener("close", () => waiting.pass("", onBreak));
+    socket.addEventListener("error", () => waiting.pass("", onBreak));
     this.#cancelTick = runtime.schedule(TICK_MS, this.#tick);
   }
 

@@ -3,8 +3,8 @@
  * type yet is first declared without the constraints that the migrations have to establish.
  */
 import type { RowType, TableDescription, TransactionContext } from "@khonsu/core";
+import { Field, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { Field, Schema } from "apache-arrow";
 import type { TableTypes } from "../definition.ts";
 
 /** What the tables allow while the migrations run. */

@@ -4,8 +4,8 @@
  * same time: they conflict on the record of a migration, so only one commits it.
  */
 import { date, rowType, type TransactionContext } from "@khonsu/core";
+import { Utf8 } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { Utf8 } from "apache-arrow";
 import type { App, Migration, TableTypes } from "../definition.ts";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import { prepareOutcomes } from "../execution/outcomes.ts";

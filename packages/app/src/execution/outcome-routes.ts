@@ -5,7 +5,7 @@
  * then needs no further read. Only the times in the ids are compared, so the clocks need not be right.
  */
 import { type MaybePromise, rowType, type TransactionContext } from "@khonsu/core";
-import { Float64, Utf8 } from "apache-arrow";
+import { Float64, Utf8 } from "@khonsu/core/apache-arrow";
 import type { App } from "../definition.ts";
 import type { Environment } from "../options.ts";
 import { type AppStore, SERIALIZABLE } from "./call.ts";

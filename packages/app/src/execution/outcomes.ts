@@ -8,7 +8,7 @@
  * does not come from a clock, so a wrong clock cannot let a call run twice.
  */
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { Utf8 } from "apache-arrow";
+import { Utf8 } from "@khonsu/core/apache-arrow";
 import type { Caller } from "../admission.ts";
 import { idPrefixAt } from "../call-id.ts";
 import { refusal } from "../reply.ts";
