@@ -789,9 +789,6 @@ importers:
       '@khonsu/files':
         specifier: workspace:^
         version: link:../files
-      apache-arrow:
-        specifier: ^21.2.0
-        version: 21.2.0
     devDependencies:
       '@duckdb/node-bindings':
         specifier: 2.0.0-r.1
@@ -802,6 +799,9 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../../tools/properties
+      apache-arrow:
+        specifier: ^21.2.0
+        version: 21.2.0
 
   packages/storage-level:
     dependencies:

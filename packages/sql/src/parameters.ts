@@ -1,8 +1,5 @@
 /** Converts the values that a program passes for a statement's parameters to one Arrow row. */
 import { types } from "node:util";
-import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
-import { batchOfColumns } from "@khonsu/core/tables";
-import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import {
   Binary,
   type Data,
@@ -14,7 +11,10 @@ import {
   Schema,
   Struct,
   TimestampMicrosecond,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
+import { batchOfColumns } from "@khonsu/core/tables";
+import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import { SqlError } from "./sql-error.ts";
 import type { Constant } from "./text/constants.ts";
 import { isBytes, isText, type Scalar } from "./values/scalar.ts";

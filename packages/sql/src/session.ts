@@ -1,7 +1,8 @@
 /** A session: prepares statements, begins transactions, and stores whole tables. */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { untilAborted } from "@khonsu/core/internal";
 import { orEmpty } from "@khonsu/core/tables";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";

@@ -20,6 +20,8 @@ export type SqlErrorCode =
   | "KHONSU_ABORTED";
 
 export class SqlError extends KhonsuError<SqlErrorCode> {
+  /** @internal */
+  static override readonly errorName: string = "SqlError";
   override readonly name = "SqlError";
   /** The offset of the error in the statement, in UTF-16 code units. */
   readonly position: number | undefined;

@@ -1,8 +1,8 @@
 /** Statements in one call, for programs. */
 
 import type { LiveOptions, TransactionContext } from "@khonsu/core";
+import { Field, Int64, makeData, type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { Field, Int64, makeData, type RecordBatch, Schema, Table } from "apache-arrow";
 import { SqlDatabase } from "./database.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import type { Parameters } from "./parameters.ts";

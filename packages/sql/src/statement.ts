@@ -1,6 +1,7 @@
 /** A prepared statement. It can run many times, also in other transactions than the one that prepared it. */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { sameSchema } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { type Changed, runChange } from "./change/run-change.ts";
 import { keyFor } from "./definition/find-table.ts";
 import { runDefinition } from "./definition/run-definition.ts";

@@ -1,9 +1,10 @@
 /** Converts the rows that the engine returns to the types of a table. */
+
+import { type Data, DataType, Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
-import { type Data, DataType, Field, type RecordBatch, Schema } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { quotedName } from "../text/quote.ts";
 

@@ -1,9 +1,9 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { LOOKUPS_MAX, stageRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText } from "@khonsu/files/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { keyInOtherCase } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";

@@ -1,7 +1,8 @@
 /** Puts the rows that a change returns into the rows of its table. */
+
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { narrowed } from "@khonsu/core/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { RowCollector } from "./row-collector.ts";
 
 /** The rows at these positions, in this order. */

@@ -4,8 +4,8 @@
  * again with that one too (SQ-6).
  */
 import { concatBatches, isKhonsuError } from "@khonsu/core";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { valueOfRows } from "../query/inputs.ts";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { SqlError } from "../sql-error.ts";

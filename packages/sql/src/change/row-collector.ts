@@ -1,6 +1,7 @@
 /** Copies ranges of rows from several batches into one. */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { concatWidening, gatherRows, type RowRange } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 
 /** Each range is an object in the heap, so scattered rows are copied after this many. */
 const RANGES_MAX = 4096;

@@ -4,9 +4,9 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches } from "@khonsu/core";
+import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
 import { batchTableOf, HEAP_BYTES, type Overwritten, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { type RecordBatch, Schema, Table } from "apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted, type Engine } from "../engine/engine.ts";

@@ -3,6 +3,7 @@
  * of the table does not change the outcome (SQ-5).
  */
 import { concatBatches, isKhonsuError, type MaybePromise } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
   batchTableOf,
@@ -22,7 +23,6 @@ import {
   narrowed,
   toRecordBatch,
 } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";

@@ -1,9 +1,9 @@
 /** Runs ALTER TABLE. A declared table changes its definition, and any other table is rewritten. */
 
 import { concatBatches } from "@khonsu/core";
+import { type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, loadRows } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { type Field, type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns, fittedFrom } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";

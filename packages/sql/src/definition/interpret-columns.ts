@@ -1,5 +1,5 @@
 /** Has the engine create an empty table from column definitions, and reads the result from its catalog. */
-import { Field, type RecordBatch } from "apache-arrow";
+import { Field, type RecordBatch } from "@khonsu/core/apache-arrow";
 import type { ChangeContext } from "../change/run-change.ts";
 import { runQuery } from "../query/run-query.ts";
 import { DEFAULT } from "../tables/columns.ts";

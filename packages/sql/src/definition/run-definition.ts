@@ -1,7 +1,7 @@
 /** Runs CREATE and DROP as writes of the transaction. */
 import { concatBatches } from "@khonsu/core";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf } from "@khonsu/core/tables";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { batchFromColumns } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";

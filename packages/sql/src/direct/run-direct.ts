@@ -5,8 +5,15 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches } from "@khonsu/core";
+import {
+  type Data,
+  DataType,
+  Int64,
+  Precision,
+  type RecordBatch,
+  type Schema,
+} from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
-import { type Data, DataType, Int64, Precision, type RecordBatch, type Schema } from "apache-arrow";
 import { batchFromTyped } from "../change/fitted.ts";
 import { aborted } from "../engine/engine.ts";
 import { resolveConstant } from "../parameters.ts";

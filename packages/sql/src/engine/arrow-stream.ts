@@ -1,5 +1,6 @@
 /** Schemas and rows as Arrow streams, on both sides of the process boundary. */
 import { batchForIpc } from "@khonsu/core";
+import { type RecordBatch, type Schema, type Table, tableFromIPC } from "@khonsu/core/apache-arrow";
 import {
   nameFields,
   readFlatStream,
@@ -7,7 +8,6 @@ import {
   writeFlatStream,
   writeStream,
 } from "@khonsu/core/values";
-import { type RecordBatch, type Schema, type Table, tableFromIPC } from "apache-arrow";
 
 /** Below this size, apache-arrow takes longer to write or read a schema than the engine takes to run. */
 const SMALL_BYTES_MAX = 2 ** 16;

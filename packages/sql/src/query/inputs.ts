@@ -1,6 +1,6 @@
 /** Loads the rows that a statement reads into the engine, under the names that the statement uses. */
 
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { NOT_LOADED } from "../engine/column-not-loaded.ts";
 import { columnsOf, sameColumns } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";

@@ -1,8 +1,8 @@
 /** Fetches the rows that a statement's conditions allow through the key or an index (SQ-4). */
 import { isKhonsuError } from "@khonsu/core";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { batchTableOf, type IndexDefinition, keyIndexOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { batchFromTyped, fittedFrom } from "../change/fitted.ts";
 import { resolveConstant } from "../parameters.ts";
 import type { Snapshot } from "../tables/snapshot.ts";

@@ -1,6 +1,6 @@
 /** Reads what a query needs from one snapshot, and starts it. */
 import type { CommitTimestamp } from "@khonsu/core";
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted } from "../engine/engine.ts";

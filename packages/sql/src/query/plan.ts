@@ -2,7 +2,7 @@
  * Plans a statement. The engine binds it against empty tables and reports the first missing table. That table
  * is looked up in the store, and the engine tries again.
  */
-import { Schema } from "apache-arrow";
+import { Schema } from "@khonsu/core/apache-arrow";
 import { scratchForm } from "../change/scratch-form.ts";
 import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
 import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";

@@ -1,6 +1,7 @@
 /** Runs a statement in the engine and streams its rows, with backpressure. */
+
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { toRecordBatch } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { batchBytes, tableFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Piece } from "../engine/protocol.ts";

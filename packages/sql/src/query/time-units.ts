@@ -2,8 +2,17 @@
  * Returns stored times and zoned timestamps in the units of their columns. The engine has only microseconds
  * for them, so this applies to the columns that a query selects unchanged.
  */
+
+import {
+  type Data,
+  DataType,
+  makeData,
+  Schema,
+  type Time,
+  Timestamp,
+  TimeUnit,
+} from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
-import { type Data, DataType, makeData, Schema, type Time, Timestamp, TimeUnit } from "apache-arrow";
 import { isZonedNanos } from "../tables/columns.ts";
 import { selectedColumns } from "../text/selected-columns.ts";
 import { tokensOf } from "../text/tokens.ts";

@@ -1,9 +1,9 @@
 /** The list of tables, and the views of `information_schema`. */
 import type { TransactionContext } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { batchTableOf, type IndexDefinition, keyIndexOf } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import { batchOfRows, type PlainRow, parseSchema } from "@khonsu/files/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { SqlError } from "../sql-error.ts";
 import { quotedText } from "../text/quote.ts";
 import { columnsOf } from "./columns.ts";

@@ -1,5 +1,5 @@
 /** The columns of a table as statements name them. */
-import { DataType, type Schema, TimeUnit } from "apache-arrow";
+import { DataType, type Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 

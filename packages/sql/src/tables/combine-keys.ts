@@ -1,7 +1,5 @@
 /** Makes one table of the rows of several keys. */
-import { uncheckedBatch } from "@khonsu/core/internal";
-import { areInterchangeable } from "@khonsu/core/tables";
-import { concatWidening, sameSchema } from "@khonsu/core/values";
+
 import {
   type Data,
   DataType,
@@ -16,7 +14,10 @@ import {
   TimeUnit,
   Utf8,
   vectorFromArray,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { uncheckedBatch } from "@khonsu/core/internal";
+import { areInterchangeable } from "@khonsu/core/tables";
+import { concatWidening, sameSchema } from "@khonsu/core/values";
 import { SqlError } from "../sql-error.ts";
 import { columnsOf, sameSqlColumns } from "./columns.ts";
 import { slicesOf } from "./many-keys.ts";

@@ -1,7 +1,8 @@
 /** Rows in the form in which the engine takes them. */
+
+import { type Data, Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
-import { type Data, Field, type RecordBatch, Schema, Utf8 } from "apache-arrow";
 import { type Column, isZonedNanos } from "./columns.ts";
 
 /** Rows are loaded in pieces of about this size. */

@@ -2,9 +2,10 @@
  * Caches copies of tables in the engine. A column is loaded when a statement needs it, and stays until its
  * memory is needed. The newest copy of a key is updated with the changed rows (SQ-7).
  */
+
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type BatchTable, batchTableOf, type TableDifference } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import type { RecordBatch } from "apache-arrow";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import { INLINE_TABLE } from "../engine/protocol.ts";

@@ -1,6 +1,7 @@
 /** The engine's copy of some columns of one version of a table. */
+
+import type { Data, RecordBatch } from "@khonsu/core/apache-arrow";
 import type { TableDifference } from "@khonsu/core/tables";
-import type { Data, RecordBatch } from "apache-arrow";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import { interimValue, mayEqualOthers } from "../values/equal-values.ts";

@@ -1,5 +1,6 @@
 /** What a statement needs to know of a table before it reads rows: columns, key and indexes. */
 import type { TransactionContext } from "@khonsu/core";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
   batchTableOf,
@@ -9,7 +10,6 @@ import {
   type TableMetadata,
 } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
-import type { Schema } from "apache-arrow";
 import { quotedName } from "../text/quote.ts";
 import { catalogSchema } from "./catalog.ts";
 import { type Column, columnsOf } from "./columns.ts";

@@ -1,9 +1,9 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 
 import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
+import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { batchTableOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import type { RecordBatch, Schema } from "apache-arrow";
 import { readCatalog } from "./catalog.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
 import { withCatalog } from "./listing.ts";

@@ -1,5 +1,5 @@
 /** Reads the literals and parameters of a statement. */
-import { TimeUnit } from "apache-arrow";
+import { TimeUnit } from "@khonsu/core/apache-arrow";
 import { parseNumber, parseTime, type Scalar, type TimeType } from "../values/scalar.ts";
 import { isSymbol, isWord, type Token } from "./tokens.ts";
 

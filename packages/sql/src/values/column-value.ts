@@ -1,7 +1,7 @@
 /** Converts a constant to the value that a column stores, or is compared with. */
 
+import type { Field } from "@khonsu/core/apache-arrow";
 import { canonicalUuid } from "@khonsu/core/internal";
-import type { Field } from "apache-arrow";
 import { converted, type Scalar } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";
 

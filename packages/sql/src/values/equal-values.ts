@@ -2,8 +2,9 @@
  * An UPDATE of DuckDB skips a new value that equals the old one, as -0 does 0, and 30 days do a month. The
  * copy of a table therefore assigns another value first, or is loaded again.
  */
+
+import { type Data, DataType } from "@khonsu/core/apache-arrow";
 import { someType } from "@khonsu/core/values";
-import { type Data, DataType } from "apache-arrow";
 
 /** The bits of -0 as a half float. */
 const NEGATIVE_HALF_ZERO = 0x8000;

@@ -1,4 +1,6 @@
 /** Reads scalars from Arrow columns, and builds columns of them. */
+
+import { Binary, type Data, DataType, Precision, Utf8 } from "@khonsu/core/apache-arrow";
 import {
   type BufferArray,
   bitsOf,
@@ -11,7 +13,6 @@ import {
   nullColumn,
   setDecimal,
 } from "@khonsu/core/internal";
-import { Binary, type Data, DataType, Precision, Utf8 } from "apache-arrow";
 import { isBytes, isText, type Scalar, timeOf, timeScalar, valueTypeOf } from "./scalar.ts";
 
 /** Undefined for a value that only the engine handles, such as a list or NaN. */

@@ -2,7 +2,7 @@
  * Single values with the types that the engine gives them, and the conversions whose result is certain to be
  * the engine's. Undefined always means that only the engine can decide (SQ-8).
  */
-import { DataType, DateUnit, type Decimal, type Int, Precision, TimeUnit } from "apache-arrow";
+import { DataType, DateUnit, type Decimal, type Int, Precision, TimeUnit } from "@khonsu/core/apache-arrow";
 
 export type Scalar =
   | { readonly kind: "integer"; readonly value: bigint }

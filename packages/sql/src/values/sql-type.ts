@@ -1,6 +1,5 @@
 /** Maps Arrow types to the types of the engine. `engine/process/result-type.ts` is the inverse. */
 
-import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
 import {
   DataType,
   type Decimal,
@@ -15,7 +14,8 @@ import {
   type Timestamp,
   TimeUnit,
   Type,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
 import { quotedName } from "../text/quote.ts";
 import { valueTypeOf } from "./scalar.ts";
 

@@ -15,7 +15,7 @@ import {
   TimeUnit,
   Type,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { scalarAt } from "../../values/scalar-column.ts";
 import { EngineFault } from "./fault.ts";
 import { intervalAt } from "./fixed-values.ts";

@@ -1,6 +1,5 @@
 /** The values of Arrow columns whose rows all have one width, as the engine stores them. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
-import { canonicalUuid } from "@khonsu/core/internal";
 import {
   type Data,
   type DataType,
@@ -16,7 +15,8 @@ import {
   TimeUnit,
   Type,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { canonicalUuid } from "@khonsu/core/internal";
 import { EngineFault } from "./fault.ts";
 import { microsOf } from "./micros.ts";
 

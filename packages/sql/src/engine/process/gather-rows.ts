@@ -1,8 +1,8 @@
 /** Copies ranges of a column into a column of their own. */
 
 import { concatBatches } from "@khonsu/core";
+import { type Data, Field, Schema } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { type Data, Field, Schema } from "apache-arrow";
 
 export function gatherRows(data: Data, ranges: readonly (readonly [start: number, end: number])[]): Data {
   const schema = new Schema([new Field("rows", data.type, true)]);

@@ -1,5 +1,5 @@
 /** Times in microseconds, the unit of the engine. */
-import { TimeUnit } from "apache-arrow";
+import { TimeUnit } from "@khonsu/core/apache-arrow";
 import { EngineFault } from "./fault.ts";
 
 const PER_UNIT = {

@@ -3,7 +3,7 @@
  * parameters, and which columns of which tables the statement needs.
  */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
-import { type Field, Schema } from "apache-arrow";
+import { type Field, Schema } from "@khonsu/core/apache-arrow";
 import { schemaBytes } from "../arrow-stream.ts";
 import type {
   Fault,

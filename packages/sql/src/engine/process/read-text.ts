@@ -1,6 +1,6 @@
 /** Reads the text of one column of a small result. */
 import duckdb, { type Result } from "@duckdb/node-bindings";
-import { Utf8, Vector } from "apache-arrow";
+import { Utf8, Vector } from "@khonsu/core/apache-arrow";
 import { readVector } from "./read-vector.ts";
 
 export async function readText(result: Result, column: number): Promise<readonly string[]> {

@@ -4,7 +4,6 @@
  */
 
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
-import { bitsOf, bytesColumn, isBitSet, uuidOfDigits } from "@khonsu/core/internal";
 import {
   Type as ArrowType,
   type Data,
@@ -13,7 +12,8 @@ import {
   type Map_,
   makeData,
   type Struct,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { bitsOf, bytesColumn, isBitSet, uuidOfDigits } from "@khonsu/core/internal";
 import { gatherRows } from "./gather-rows.ts";
 import { readBytes } from "./read-bytes.ts";
 import { ENTRY_BYTES } from "./text-entry.ts";

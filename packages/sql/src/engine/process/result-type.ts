@@ -1,6 +1,5 @@
 /** Maps the types of the engine to Arrow types. `values/sql-type.ts` is the inverse. */
 import duckdb, { type LogicalType } from "@duckdb/node-bindings";
-import { LOGICAL_TYPE } from "@khonsu/core/internal";
 import {
   Binary,
   Bool,
@@ -33,7 +32,8 @@ import {
   Uint32,
   Uint64,
   Utf8,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
+import { LOGICAL_TYPE } from "@khonsu/core/internal";
 import type { LogicalTypeName } from "../../values/sql-type.ts";
 import { TypeUnsupported } from "./fault.ts";
 

@@ -2,8 +2,8 @@
 
 import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@duckdb/node-bindings";
 import { concatBatches } from "@khonsu/core";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { type RecordBatch, Schema } from "apache-arrow";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
 import { INLINE_TABLE, type Piece, type Requests, type Responses } from "../protocol.ts";
 import { bindParameters } from "./bind-parameters.ts";

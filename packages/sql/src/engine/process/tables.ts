@@ -1,6 +1,6 @@
 /** Loads and updates the cached tables, which outlive a statement. */
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
-import { type Data, DataType, type RecordBatch } from "apache-arrow";
+import { type Data, DataType, type RecordBatch } from "@khonsu/core/apache-arrow";
 import { interimValue, mayEqualOthers } from "../../values/equal-values.ts";
 import { converted } from "../../values/scalar.ts";
 import { scalarAt } from "../../values/scalar-column.ts";

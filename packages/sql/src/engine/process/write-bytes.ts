@@ -13,7 +13,7 @@ import {
   LargeBinary,
   Type,
   Vector,
-} from "apache-arrow";
+} from "@khonsu/core/apache-arrow";
 import { addressAt, ENTRY_BYTES, ENTRY_WORDS, INLINE_BYTES, setAddress } from "./text-entry.ts";
 
 /** The range of each row's value in `bytes`. */

@@ -1,7 +1,7 @@
 /** Copies Arrow columns into vectors of the engine. */
 import duckdb, { type LogicalType, type Vector } from "@duckdb/node-bindings";
+import { type Data, type FixedSizeList, type Map_, Type } from "@khonsu/core/apache-arrow";
 import { copyBits } from "@khonsu/core/internal";
-import { type Data, type FixedSizeList, type Map_, Type } from "apache-arrow";
 import { fixedValues, uuids } from "./fixed-values.ts";
 import { gatherRows } from "./gather-rows.ts";
 import { writeBytes, writeChosenBytes } from "./write-bytes.ts";
