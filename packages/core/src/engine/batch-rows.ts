@@ -6,11 +6,12 @@ import { checkRows } from "../arrow/checks/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { doRowsFit, fieldsNotIn } from "../arrow/schema.ts";
+import { sizeBoundsOf } from "../table/capacity.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertUnique, firstDuplicate, keysIn } from "./batch-keys.ts";
 import type { Cells } from "./cells/cell.ts";
 import type { CellType } from "./cells/cell-types.ts";
-import { PendingRow, type RowResolution } from "./row-buffer.ts";
+import { NO_SAVEPOINTS, PendingRow, RowBuffer, type RowResolution } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
 import { type BatchRow, completeCells, wideColumnsOf } from "./wide-columns.ts";
 
@@ -30,6 +31,15 @@ const BYTES_PER_INDEXED_ROW = 256;
 /** Like `isBulk`, for a few new rows with this many bytes in one column. */
 export function isHeavy(bytes: number, tableRows: number): boolean {
   return bytes >= HEAVY_BYTES_MIN + BYTES_PER_INDEXED_ROW * tableRows;
+}
+
+/** Whether indexing the table again costs less than turning the rows into cells. */
+export function isBulkBatch(batch: RecordBatch, tableRows: number): boolean {
+  return isBulk(batch.numRows, tableRows) || isHeavyBatch(batch, tableRows);
+}
+
+export function isHeavyBatch(batch: RecordBatch, tableRows: number): boolean {
+  return isHeavy(Math.max(0, ...sizeBoundsOf(batch)), tableRows);
 }
 
 /** The rows with exactly the columns of the table. Those of a declared table may lack optional ones. */
@@ -140,4 +150,17 @@ export function deletionsOf(keys: readonly (KeyValue | null)[]): PendingRow[] {
   const rows: PendingRow[] = [];
   for (const key of new Set(keys)) if (key !== null) rows.push(new PendingRow(key, undefined, -1, "fail"));
   return rows;
+}
+
+/** @param sources the batches that the rows came from, which give ordered dictionaries their order */
+export function filledBuffer(
+  table: Table,
+  rows: readonly PendingRow[],
+  sources: readonly RecordBatch[],
+  keyColumn = table.keyColumn,
+): RowBuffer {
+  const buffer = new RowBuffer(table, keyColumn);
+  if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
+  buffer.fill(rows);
+  return buffer;
 }

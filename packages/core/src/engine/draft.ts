@@ -20,8 +20,8 @@ import { keyMismatch, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
 import { finish } from "../table/steps.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
-import { conformAppended, isBulk, rowsOfBatch } from "./batch-rows.ts";
-import { NO_SAVEPOINTS, RowBuffer, resolveChanges } from "./row-buffer.ts";
+import { conformAppended, filledBuffer, isBulk, rowsOfBatch } from "./batch-rows.ts";
+import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
 import type { Derivation, OldRow } from "./undo/table-history.ts";
@@ -244,15 +244,12 @@ export function bufferOf(
   keyColumn: string | undefined,
   areDistinct = false,
 ): RowBuffer {
-  const buffer = new RowBuffer(table, keyColumn ?? table.keyColumn);
   if (keyColumn !== undefined) keyColumnIndex(batch.schema, keyColumn, table.name);
   const fitting = keyColumn === undefined ? conformAppended(table, batch) : batch;
   const isPartial = table.definition !== undefined;
   const { rows, source } = rowsOfBatch(table, fitting, { isPartial, areDistinct, keepsWide: true });
-  if (source !== undefined) buffer.addSource(source, NO_SAVEPOINTS);
   if (keyColumn === undefined) for (const row of rows) row.origin = "append";
-  buffer.fill(rows);
-  return buffer;
+  return filledBuffer(table, rows, source === undefined ? NONE : [source], keyColumn);
 }
 
 /** Undefined if the value is already as the change asks. @throws KhonsuError as `planTableChange` */

@@ -14,7 +14,14 @@ import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
-import { deletionsOf, isBulk, isHeavy, rowsOfBatch } from "../engine/batch-rows.ts";
+import {
+  deletionsOf,
+  filledBuffer,
+  isBulk,
+  isBulkBatch,
+  isHeavyBatch,
+  rowsOfBatch,
+} from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
@@ -23,7 +30,7 @@ import { preparingCopies } from "../engine/indexes/array-copies.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
 import { Revision } from "../engine/revision.ts";
-import { NO_SAVEPOINTS, PendingRow, RowBuffer, resolveChanges } from "../engine/row-buffer.ts";
+import { PendingRow, type RowBuffer, resolveChanges } from "../engine/row-buffer.ts";
 import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
@@ -31,7 +38,7 @@ import { cellsOf, entryOf, type Found, type TableReader } from "../engine/table-
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
-import { type SizeBounds, sizeBoundsOf, uniformSizeBounds } from "../table/capacity.ts";
+import { type SizeBounds, uniformSizeBounds } from "../table/capacity.ts";
 import { continueHistory, rewindHistory } from "../table/change-history.ts";
 import type { Replaced } from "../table/conform.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
@@ -114,7 +121,7 @@ export class Rows implements RowTable {
     for (const batch of batches) {
       assertRowsFit(rows.schema, batch.schema, name);
       checkRows(batch);
-      startChunk(rows);
+      rows.startChunk();
       rows.append(retypeBatch(batch, rows));
     }
     const table = new Table(name, rows, keyNameAt(rows.schema, column), undefined);
@@ -763,7 +770,7 @@ export class Rows implements RowTable {
     const source = base.#revision.current();
     const table = new Table(name, source.rows.copy(), source.keyColumn, source.definition);
     table.adopt(source, false);
-    if (isHeavyBatch(batch, this.numRows)) startChunk(table.rows);
+    if (isHeavyBatch(batch, this.numRows)) table.rows.startChunk();
     table.append(batch);
     const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
     yield* next.verifying(name);
@@ -947,21 +954,9 @@ export class Rows implements RowTable {
   }
 }
 
-/** Whether indexing the table again costs less than turning the rows into cells. */
-export function isBulkBatch(batch: RecordBatch, tableRows: number): boolean {
-  return isBulk(batch.numRows, tableRows) || isHeavyBatch(batch, tableRows);
-}
-
-function isHeavyBatch(batch: RecordBatch, tableRows: number): boolean {
-  return isHeavy(Math.max(0, ...sizeBoundsOf(batch)), tableRows);
-}
-
 /** @param sources the batches that the rows came from */
 function recordOf(table: Table, rows: readonly PendingRow[], sources: readonly RecordBatch[]): ChangeRecord {
-  const buffer = new RowBuffer(table, table.keyColumn);
-  if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
-  buffer.fill(rows);
-  const record = resolveChanges(buffer, table);
+  const record = resolveChanges(filledBuffer(table, rows, sources), table);
   let deleted: Set<number> | undefined;
   for (const row of rows) {
     // A row that is put after its deletion is a new one, at the end of the table.
@@ -978,11 +973,6 @@ function areIndependent(rows: readonly PendingRow[]): boolean {
   const firstPut = rows.findIndex(({ cells }) => cells !== undefined);
   const puts = rows.slice(firstPut);
   return puts.every(({ cells }) => cells) && areDistinct(rows.slice(0, firstPut)) && areDistinct(puts);
-}
-
-/** Skips the remaining ids of the last chunk, because rows that start a chunk are not copied. */
-function startChunk(rows: RowStore): void {
-  rows.nextRowId = Math.ceil(rows.nextRowId / CHUNK_ROWS) * CHUNK_ROWS;
 }
 
 /**

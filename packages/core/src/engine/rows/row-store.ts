@@ -210,6 +210,11 @@ export class RowStore implements Model {
     for (let i = 0; i < cells.length; i++) if (cells[i] !== undefined) this.set(chunk, slot, i, cells[i]!);
   }
 
+  /** Skips the remaining ids of the last chunk, because rows that start a chunk are not copied. */
+  startChunk(): void {
+    this.nextRowId = Math.ceil(this.nextRowId / CHUNK_ROWS) * CHUNK_ROWS;
+  }
+
   /** See `Chunk.insert`. @param rowId `nextRowId`, or that of a row which is restored */
   insert(rowId: number, cells: Cells, filled?: readonly (Column | undefined)[]): void {
     const number = rowId >>> CHUNK_BITS;
