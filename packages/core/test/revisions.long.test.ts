@@ -18,6 +18,7 @@ import { finish } from "../src/table/steps.ts";
 import { mergeInSteps } from "../src/values/merge-in-steps.ts";
 import { RowList } from "../src/values/row-list.ts";
 import { Rows } from "../src/values/rows.ts";
+import { declaredTable, withDefinition } from "../src/values/table-writes.ts";
 import { toBatch } from "../src/values.ts";
 import { deletionOf, encodeList, upsertOf } from "./row-changes.ts";
 
@@ -37,7 +38,7 @@ const ALL: IndexQuery = { index: "", low: FIRST, high: LAST, isReverse: false, l
 type Row = { id: number; group: number; code: string | null };
 type Version = { table: Rows; rows: Map<number, Row> };
 
-const declared = (rows: Row[] = []) => Rows.over(Item.toBatch(rows), 0).declared(DEFINITION).verify("t");
+const declared = (rows: Row[] = []) => declaredTable(Item.toBatch(rows), DEFINITION, "t");
 const shown = (rows: Iterable<object>) => Array.from(rows, (row) => Object.values(row).join()).join(" ");
 
 function checkOneRead({ table, rows }: Version, random: Random, size: number): void {
@@ -199,7 +200,7 @@ test("rows without a key, or with the same one, leave the tree of a copy", () =>
 test("a change of most rows goes to a copy, so that no old cells are kept for it", () => {
   const rowsOf = (count: number, group: number) =>
     Item.toBatch(Array.from({ length: count }, (_, id) => ({ id, group, code: `c${id}` })));
-  const table = Rows.over(rowsOf(9000, 0), 0).declared(DEFINITION).verify("t");
+  const table = declaredTable(rowsOf(9000, 0), DEFINITION, "t");
   const results = [9, 5000, 9100].map(
     (count) => finish(mergeInSteps(table, rowsOf(count, 1), "id", "t")) as Rows,
   );
@@ -210,7 +211,7 @@ test("a change of most rows goes to a copy, so that no old cells are kept for it
 
 test("TB-13: an index build starts again if the rows change during a pause", () => {
   const rows = Array.from({ length: 20_000 }, (_, id) => ({ id, group: id % 7, code: `c${id}` }));
-  const table = Rows.over(Item.toBatch(rows), 0).declared(DEFINITION);
+  const table = withDefinition(Item.toBatch(rows), DEFINITION, "t");
   const steps = table.verifying("t");
   for (let i = 0; i < 4; i++) steps.next();
   const next = table.apply([deletionOf(3)], [], "t");
@@ -344,9 +345,7 @@ test("the old cells of large rows leave the heap, and earlier revisions still ha
   });
   const ids = Array.from({ length: 4_000 }, (_, id) => id);
   const rowsOf = (round: number) => ids.map((id) => rowOf(id, round));
-  const first = Rows.over(Wide.toBatch(rowsOf(0)), 0)
-    .declared(DEFINITION)
-    .verify("t");
+  const first = declaredTable(Wide.toBatch(rowsOf(0)), DEFINITION, "t");
   const before = heapUsed();
   const changed = first.apply(
     ids.map((id) => upsertOf(Wide, rowOf(id, 1))),

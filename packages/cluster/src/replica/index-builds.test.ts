@@ -120,9 +120,9 @@ async function indexedAfter(meanwhile: KeyOperation) {
   expect(commit({ ...transaction, snapshot: machine.clock, writes: [writeOf(meanwhile)] })).toBe("committed");
   await builds.offerTo(transaction.writes);
   const before = machine.versions.newest("table")!.value!.table!;
-  using declaring = vi.spyOn(Object.getPrototypeOf(before) as Rows, "declared");
+  using declaring = vi.spyOn(Object.getPrototypeOf(before) as Rows, "redefined");
   expect(commit({ ...transaction, snapshot: machine.clock })).toBe("committed");
-  const copies = declaring.mock.calls.filter(([, , copiesIndexes]) => copiesIndexes).length;
+  const copies = declaring.mock.calls.filter(([, copiesIndexes]) => copiesIndexes).length;
   const table = machine.versions.newest("table")!.value!.table!;
   const [low, high] = [
     { values: [], isAfter: false },

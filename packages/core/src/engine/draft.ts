@@ -12,11 +12,11 @@ import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
 import { NONE } from "../isolation/growing-list.ts";
-import { columnsOfKey, isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
+import { isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { checkedIndex } from "../row-codec/row-type.ts";
 import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
 import { conformBatch, conformWhole } from "../table/conform.ts";
-import { keyMismatch, type TableDefinition } from "../table/definition.ts";
+import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
 import { finish } from "../table/steps.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
@@ -86,23 +86,23 @@ export class Draft {
   /** New indexes are not built. @throws KhonsuError as `planTableChange` */
   define(change: TableChange): void {
     const plan = planOf(this.value, change, this.#name, this.#snapshot);
-    if (plan === undefined) return;
-    const { schema, sources, definition } = plan;
+    if (plan !== undefined) this.redefine(plan);
+  }
+
+  /**
+   * Like `define`, for a change that is planned already. The rows keep their ids.
+   *
+   * @param copiesIndexes false leaves the existing indexes unbuilt too
+   */
+  redefine(plan: TablePlan, copiesIndexes = true): void {
+    const { schema, definition } = plan;
     const value = this.value ?? emptyBatchOf(schema);
     const keyColumn = keyNameOf(definition.key);
     const source =
       definitionOf(value) === undefined
         ? tableBy(value, keyColumn, this.#name, this.#snapshot)
         : (value as Table);
-    const rows = source.rowsAt(this.#snapshot);
-    const table = new Table(
-      this.#name,
-      sources === undefined ? rows.copy() : rows.withColumns(schema, sources),
-      keyColumn,
-      definition,
-    );
-    if (sources === undefined) table.derivation = this.#derivationOf(source);
-    this.#adopt(table, source, sources);
+    this.#copy(source, keyColumn, definition, copiesIndexes, plan);
   }
 
   #appendChunk(value: PlainValue, chunk: RecordBatch): void {
@@ -169,21 +169,44 @@ export class Draft {
 
   /** The value as a table of this draft, with ids for this many further rows. */
   #tableBy(keyColumn: string, added = 0): Table {
-    let value = this.value!;
+    const value = this.value!;
     const definition = definitionOf(value);
-    if (definition !== undefined && !isTableBy(value, keyColumn))
-      throw keyMismatch(this.#name, definition.key, columnsOfKey(keyColumn));
+    if (value instanceof Table) assertKeyedBy(definition, value.keyColumn, keyColumn, this.#name);
     const name = keyNameAfter(isTableBy(value, keyColumn) ? value.keyColumn : undefined, keyColumn);
-    if (value instanceof Table && value.rows.nextRowId + added > ROW_IDS_MAX) {
-      value = batchOfValue(value, this.#snapshot);
-    } else if (value === this.#own && isTableBy(value, keyColumn)) {
-      value.keyColumn = name;
-      return value;
-    }
-    const source = tableBy(value, keyColumn, this.#name, this.#snapshot);
-    const table = new Table(this.#name, source.rowsAt(this.#snapshot).copy(), name, definition);
-    table.derivation = this.#derivationOf(source);
-    return this.#adopt(table, source, undefined);
+    const source = this.#sourceBy(keyColumn, added);
+    if (source !== this.#own) return this.#copy(source, name, definition);
+    source.keyColumn = name;
+    return source;
+  }
+
+  /** The value as a table to copy. Its rows get new ids if too few are left for this many further ones. */
+  #sourceBy(keyColumn: string, added: number): Table {
+    const value = this.value!;
+    const lacksIds = value instanceof Table && value.rows.nextRowId + added > ROW_IDS_MAX;
+    const rows = lacksIds ? batchOfValue(value, this.#snapshot) : value;
+    return tableBy(rows, keyColumn, this.#name, this.#snapshot);
+  }
+
+  /**
+   * Makes a copy of `source` the value.
+   *
+   * @param copiesIndexes whether to copy the indexes that `source` has built, if they are of the same rows
+   * @param plan gives the copy its columns
+   */
+  #copy(
+    source: Table,
+    keyColumn: string,
+    definition: TableDefinition | undefined,
+    copiesIndexes = true,
+    plan?: TablePlan,
+  ): Table {
+    const old = source.rowsAt(this.#snapshot);
+    const rows = plan?.sources === undefined ? old.copy() : old.withColumns(plan.schema, plan.sources);
+    const table = new Table(this.#name, rows, keyColumn, definition);
+    if (plan?.sources === undefined) table.derivation = this.#derivationOf(source);
+    table.adopt(source, copiesIndexes && source.timestamp <= this.#snapshot, plan?.sources);
+    this.value = this.#own = table;
+    return table;
   }
 
   /** How `source`, the value as a table, differs from the committed value. */
@@ -203,13 +226,6 @@ export class Draft {
           hasNewOrder: value !== base && source.rows.ordered !== undefined,
         }
       : undefined;
-  }
-
-  /** Makes `table` the value, with copies of the indexes that `source` has on the same rows. */
-  #adopt(table: Table, source: Table, sources: readonly number[] | undefined): Table {
-    table.adopt(source, source.timestamp <= this.#snapshot, sources);
-    this.value = this.#own = table;
-    return table;
   }
 }
 
@@ -269,15 +285,18 @@ export function planOf(
   return planTableChange(facts, change, name);
 }
 
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` if an index does not suit the columns */
+export function checkIndexes(schema: Schema, { indexes }: TableDefinition): void {
+  for (const { name, on, unique } of indexes) checkedIndex(schema, name, { on, unique });
+}
+
 /**
  * The rows of a batch as a new table. Its indexes are not built.
  *
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_INVALID_OPTION` if the rows lack a column of the
- * definition
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; as `checkIndexes`
  */
 export function declaredTable(rows: RowStore, definition: TableDefinition, name: string): Table {
-  for (const { name: index, on, unique } of definition.indexes)
-    checkedIndex(rows.schema, index, { on, unique });
+  checkIndexes(rows.schema, definition);
   return new Table(name, rows, keyNameOf(definition.key), definition);
 }
 

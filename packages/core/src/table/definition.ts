@@ -2,6 +2,7 @@
 
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
+import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 
 export interface IndexDefinition {
   readonly name: string;
@@ -92,4 +93,19 @@ export function entryColumns(key: readonly string[], on: readonly string[]): str
 export function keyMismatch(table: string, key: readonly string[], used: readonly string[]): KhonsuError {
   const why = `its primary key is (${key.join(", ")}), not (${used.join(", ")})`;
   return new KhonsuError("KHONSU_SCHEMA_MISMATCH", `Cannot change ${JSON.stringify(table)}: ${why}`);
+}
+
+/**
+ * @param own the name of the table's key
+ * @param used the name of the key by which rows are written
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table is declared, and the keys differ
+ */
+export function assertKeyedBy(
+  definition: TableDefinition | undefined,
+  own: string,
+  used: string,
+  table: string,
+): void {
+  if (definition !== undefined && !isSameKeyName(own, used))
+    throw keyMismatch(table, definition.key, columnsOfKey(used));
 }

@@ -15,7 +15,7 @@ import type { ChangePart } from "./change-part.ts";
 import { Rows } from "./rows.ts";
 import { changingEach, deleteRows } from "./rows-by-key.ts";
 import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
-import { definitionOf } from "./table-writes.ts";
+import { definitionOf, withDefinition } from "./table-writes.ts";
 
 /** It decides which of several duplicates is reported, so all releases must agree on it. */
 const STEP_ROWS = 8192;
@@ -65,7 +65,7 @@ export function* mergeInSteps(
   const isAppend = !isUpsert || (yield* areAllNew(table, parts, key));
   if (isAppend) return yield* table.appendingCopy(rows, key);
   const merged = yield* table.upsertingCopy(parts, key);
-  const result = table.declaration === undefined ? merged : merged.declared(table.declaration);
+  const result = table.declaration === undefined ? merged : withDefinition(merged, table.declaration, key);
   yield* result.verifying(key);
   return result;
 }
@@ -185,7 +185,9 @@ function* areAllNew(table: Rows, parts: readonly RecordBatch[], key: string): St
 function* checkingDistinct(table: Rows, rows: RecordBatch, key: string): Steps<void> {
   const own = tableOver(rows, keyColumnIndex(rows.schema, table.keyColumn, key));
   // The definition selects the error code.
-  yield* (table.declaration === undefined ? own : own.declared(table.declaration)).indexingKeys(key);
+  yield* (table.declaration === undefined ? own : withDefinition(own, table.declaration, key)).indexingKeys(
+    key,
+  );
 }
 
 function* merging(table: Rows, parts: readonly RecordBatch[], isUpsert: boolean, key: string): Steps<Rows> {

@@ -25,6 +25,7 @@ import {
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
+import { Draft } from "../engine/draft.ts";
 import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
 import { preparingCopies } from "../engine/indexes/array-copies.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
@@ -35,6 +36,7 @@ import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf, entryOf, type Found, type TableReader } from "../engine/table-reader.ts";
+import { NEWEST } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
@@ -47,6 +49,7 @@ import { type KeyColumns, keyNameAt } from "../table/key-column.ts";
 import type { RowTable, TableChanges, TableChunk } from "../table/row-table.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { finish, type Steps } from "../table/steps.ts";
+import type { TablePlan } from "../table/table-change.ts";
 import type { ChangePart } from "./change-part.ts";
 import { changedEntries } from "./changed-entries.ts";
 
@@ -324,30 +327,34 @@ export class Rows implements RowTable {
   }
 
   /**
-   * The same rows and row ids under another definition of the same key. New indexes are built by `verify`.
+   * The result of `Draft.redefine`, for a plan with the same key. New indexes are built by `verify`.
    *
    * @internal
-   * @param definition undefined for none, so that changes maintain no secondary index
-   * @param columns other columns, as for `RowStore.withColumns`
-   * @param copiesIndexes false leaves the existing indexes to `verify` too
    */
-  declared(
-    definition: TableDefinition | undefined,
-    columns?: { readonly schema: Schema; readonly sources: readonly number[] },
-    copiesIndexes = true,
-  ): Rows {
-    const source = this.#revision.current();
-    const rows = columns ? source.rows.withColumns(columns.schema, columns.sources) : source.rows.copy();
-    const keyColumn = definition === undefined ? source.keyColumn : keyNameOf(definition.key);
-    const table = new Table(source.name, rows, keyColumn, definition);
-    table.adopt(source, copiesIndexes, columns?.sources);
-    const next = Rows.of(table);
-    if (columns === undefined) [next.#lineage, next.#byteLength] = [this.#lineage, this.#byteLength];
+  redefined(plan: TablePlan, copiesIndexes = true): Rows {
+    const draft = this.#draft(this.#revision.table.name);
+    draft.redefine(plan, copiesIndexes);
+    return this.#resultOf(draft);
+  }
+
+  /** Its first write makes the copy, and must come before another version is used. */
+  #draft(name: string): Draft {
+    const table = this.#revision.current();
+    return new Draft(name, table, NEWEST, table);
+  }
+
+  /** Wraps the table of a finished draft. It has a derivation only if it has kept all rows and their ids. */
+  #resultOf(draft: Draft): Rows {
+    const table = draft.value as Table;
+    const keyColumn = table.definition === undefined ? this.keyColumn : table.keyColumn;
+    if (table.derivation === undefined) return new Rows(Revision.of(table), keyColumn);
+    const next = new Rows(Revision.of(table), keyColumn, this.#lineage);
+    if (next.numRows === this.numRows) next.#byteLength = this.#byteLength;
     return next;
   }
 
   /**
-   * Shortens a call of `declared`, on this version or a later one, that follows the last step at once.
+   * Shortens a call of `redefined`, on this version or a later one, that follows the last step at once.
    *
    * @internal
    */
@@ -381,7 +388,7 @@ export class Rows implements RowTable {
   }
 
   /**
-   * Takes over indexes from an earlier result of `declared`, which loses them. `verify` builds the rest.
+   * Takes over indexes from an earlier result of `redefined`, which loses them. `verify` builds the rest.
    *
    * @internal
    */

@@ -9,10 +9,10 @@ import { withUsedValues } from "../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { columnsOfKey, isInferredKey, isSameKeyName, keyNameOf } from "../row-codec/composite-key.ts";
-import { checkedIndex } from "../row-codec/row-type.ts";
+import { checkIndexes } from "../engine/draft.ts";
+import { isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { conformBatch, conformWhole, type Replaced } from "../table/conform.ts";
-import { keyMismatch, type TableDefinition } from "../table/definition.ts";
+import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { planTableChange, type TableChange } from "../table/table-change.ts";
 import { Rows } from "./rows.ts";
@@ -42,8 +42,9 @@ export function declaredTable(rows: StoredValue, definition: TableDefinition, ke
  * @internal
  */
 export function withDefinition(rows: StoredValue, definition: TableDefinition, key: string): Rows {
-  for (const { name, on, unique } of definition.indexes) checkedIndex(rows.schema, name, { on, unique });
-  return tableOver(rows, keyColumnIndex(rows.schema, keyNameOf(definition.key), key)).declared(definition);
+  checkIndexes(rows.schema, definition);
+  const table = tableOver(rows, keyColumnIndex(rows.schema, keyNameOf(definition.key), key));
+  return table.redefined({ schema: table.schema, sources: undefined, definition });
 }
 
 /**
@@ -118,16 +119,14 @@ export function conformRows(
  * @internal
  */
 export function checkKeyColumn(base: StoredValue | undefined, keyColumn: string, key: string): void {
-  if (base instanceof Rows && base.declaration !== undefined && !isSameKeyName(base.keyColumn, keyColumn)) {
-    throw keyMismatch(key, base.declaration.key, columnsOfKey(keyColumn));
-  }
+  if (base instanceof Rows) assertKeyedBy(base.declaration, base.keyColumn, keyColumn, key);
 }
 
 /**
  * The table after the change: `base` itself if nothing is missing. The result has yet to pass `Rows.verify`,
  * which builds its new indexes.
  *
- * @param copiesIndexes as for `Rows.declared`
+ * @param copiesIndexes as for `Draft.redefine`
  * @throws KhonsuError as `planTableChange`
  * @internal
  */
@@ -148,8 +147,7 @@ export function applyTableChange(
   const value = base ?? emptyBatchOf(plan.schema);
   const keyColumns = (facts?.definition ?? plan.definition).key;
   const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
-  const { definition, schema, sources } = plan;
-  return table.declared(definition, sources && { schema, sources }, copiesIndexes);
+  return table.redefined(plan, copiesIndexes);
 }
 
 /** Smaller chunks are combined, because each takes at least one chunk of the table. */
