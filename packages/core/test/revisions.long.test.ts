@@ -307,7 +307,10 @@ test.each([
 
 test.each<[string, (table: Rows, round: number) => Rows]>([
   ["many tables", () => Rows.over(Page.toBatch([page(0, 0)]), 0)],
-  ["copies for a load", (table, id) => finish(table.appendingCopy(Page.toBatch([{ id, text: "" }]), "t"))],
+  [
+    "copies for a load",
+    (table, id) => finish(table.drafting("t", (draft) => draft.loading(Page.toBatch([{ id, text: "" }])))),
+  ],
   [
     "copies for a second successor",
     (table) => {

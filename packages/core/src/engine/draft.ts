@@ -2,6 +2,10 @@
  * Computes a new value for a key, for the writes that cannot change a table in place: changes of the
  * definition, large loads, and the first change by a key column. It works on a private copy, which shares the
  * columns of the original until it writes them, and which is dropped if the transaction does not commit.
+ *
+ * The embedded store calls `add`, `change` and `define`, which cannot be paused. A shard has conformed its
+ * rows before it logs them, and must pause (TB-13). Through `Rows` it calls `redefine` and the methods that
+ * yield steps. Their errors, and the order of these, are the verdicts of logged entries (TX-43).
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
@@ -18,9 +22,17 @@ import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
 import { conformBatch, conformWhole } from "../table/conform.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex, keysReader } from "../table/key-column.ts";
-import { finish } from "../table/steps.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import { planTableChange, type TableChange, type TablePlan } from "../table/table-change.ts";
-import { conformAppended, filledBuffer, isBulk, rowsOfBatch } from "./batch-rows.ts";
+import { keysIn } from "./batch-keys.ts";
+import {
+  conformAppended,
+  deletionsOf,
+  filledBuffer,
+  isBulk,
+  isHeavyBatch,
+  rowsOfBatch,
+} from "./batch-rows.ts";
 import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
@@ -105,6 +117,59 @@ export class Draft {
     this.#copy(source, keyColumn, definition, copiesIndexes, plan);
   }
 
+  /**
+   * Appends rows that fit to a table, without turning them into cells. No index is built, and building them
+   * reports the violations. Heavy rows start a chunk, so that they are not copied.
+   *
+   * @throws KhonsuError `KHONSU_INVALID_BATCH`, `KHONSU_UNSUPPORTED_TYPE`
+   */
+  *loading(batch: RecordBatch): Steps<void> {
+    checkRows(batch);
+    const { definition, keyColumn } = this.value as Table;
+    const table = this.#copy(this.#sourceBy(keyColumn, batch.numRows), keyColumn, definition, false);
+    if (isHeavyBatch(batch, table.numRows)) table.rows.startChunk();
+    this.#addColumns(table, batch, false);
+    yield;
+  }
+
+  /**
+   * Upserts each batch into a table in a step. The secondary indexes are left unbuilt, because a later step
+   * may remove the duplicate that an earlier one adds (TB-7).
+   *
+   * @param batches they fit, and have distinct keys
+   * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE`
+   */
+  *upserting(batches: readonly RecordBatch[]): Steps<void> {
+    const { definition, keyColumn, schema } = this.value as Table;
+    const added = batches.reduce((sum, { numRows }) => sum + numRows, 0);
+    const table = this.#copy(this.#sourceBy(keyColumn, added), keyColumn, undefined);
+    yield* this.#applying(table, batches, (batch) =>
+      filledBuffer(table, rowsOfBatch(table, batch, { areDistinct: true }).rows, [batch]),
+    );
+    if (definition !== undefined) this.redefine({ schema, sources: undefined, definition });
+  }
+
+  /** Deletes from a table the rows with the keys of each batch, in a step. @throws KhonsuError as `keysIn` */
+  *deleting(batches: readonly RecordBatch[]): Steps<void> {
+    const table = this.#tableBy((this.value as Table).keyColumn);
+    yield* this.#applying(table, batches, (batch) =>
+      filledBuffer(table, deletionsOf(keysIn(batch, table.keyColumn, this.#name)), NONE),
+    );
+  }
+
+  *#applying(
+    table: Table,
+    batches: readonly RecordBatch[],
+    changesOf: (batch: RecordBatch) => RowBuffer,
+  ): Steps<void> {
+    // A derivation keeps the old cells, which would fill the heap if most rows change.
+    table.derivation = undefined;
+    for (const batch of batches) {
+      this.#apply(table, changesOf(batch));
+      yield;
+    }
+  }
+
   #appendChunk(value: PlainValue, chunk: RecordBatch): void {
     const fitting = doRowsFit(value.schema, chunk.schema)
       ? chunk
@@ -115,7 +180,7 @@ export class Draft {
   #append(table: Table, batch: RecordBatch): void {
     const fitting = conformAppended(table, batch);
     if (fitting.numRows === 0) return;
-    this.#addColumns(table, fitting);
+    this.#addColumns(table, fitting, !isBulk(fitting.numRows, table.numRows));
     try {
       table.checkKeys();
     } catch (error) {
@@ -154,16 +219,18 @@ export class Draft {
     for (const number of table.uniqueIndexes) finish(table.indexes[number]!.build());
   }
 
-  #addColumns(table: Table, batch: RecordBatch): void {
+  #addColumns(table: Table, batch: RecordBatch, keepsIndexes: boolean): void {
     const { ordered } = table.rows;
-    table.append(batch, !isBulk(batch.numRows, table.numRows));
+    table.append(batch, keepsIndexes);
     noteChanges(table, [], table.rows.ordered !== ordered);
   }
 
   /** Returns whether any row has changed. */
   #apply(table: Table, buffer: RowBuffer): boolean {
     const record = resolveChanges(buffer, table);
-    noteChanges(table, table.apply(record)?.takeOldRows() ?? [], record.ordered !== undefined);
+    const segment = table.apply(record);
+    if (table.derivation === undefined) segment?.release(Number.POSITIVE_INFINITY);
+    else noteChanges(table, segment?.takeOldRows() ?? [], record.ordered !== undefined);
     return record.hasEffect;
   }
 

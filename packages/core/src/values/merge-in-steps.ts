@@ -63,11 +63,7 @@ export function* mergeInSteps(
     }
   }
   const isAppend = !isUpsert || (yield* areAllNew(table, parts, key));
-  if (isAppend) return yield* table.appendingCopy(rows, key);
-  const merged = yield* table.upsertingCopy(parts, key);
-  const result = table.declaration === undefined ? merged : withDefinition(merged, table.declaration, key);
-  yield* result.verifying(key);
-  return result;
+  return yield* table.drafting(key, (draft) => (isAppend ? draft.loading(rows) : draft.upserting(parts)));
 }
 
 /**
@@ -158,7 +154,8 @@ function* suitsShortSteps(table: Rows, rows: RecordBatch, isUpsert: boolean, key
 
 function* deleting(table: Rows, keys: RecordBatch, keyColumn: string, key: string): Steps<Rows> {
   const parts = slicesOf(keys, SHORT_STEP_ROWS);
-  if (isBulk(keys.numRows, table.numRows)) return yield* table.deletingFromCopy(parts, key);
+  if (isBulk(keys.numRows, table.numRows))
+    return yield* table.drafting(key, (draft) => draft.deleting(parts));
   let result = table;
   for (const part of parts) {
     result = deleteRows(result, part, keyColumn, key, true) as Rows;

@@ -14,14 +14,7 @@ import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
-import {
-  deletionsOf,
-  filledBuffer,
-  isBulk,
-  isBulkBatch,
-  isHeavyBatch,
-  rowsOfBatch,
-} from "../engine/batch-rows.ts";
+import { deletionsOf, filledBuffer, isBulk, isBulkBatch, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
@@ -337,6 +330,20 @@ export class Rows implements RowTable {
     return this.#resultOf(draft);
   }
 
+  /**
+   * The table after a write to a draft of it, with all indexes built if it is declared.
+   *
+   * @internal
+   * @throws KhonsuError as `write` and `verify`
+   */
+  *drafting(name: string, write: (draft: Draft) => Steps<void>): Steps<Rows> {
+    const draft = this.#draft(name);
+    yield* write(draft);
+    const next = this.#resultOf(draft);
+    yield* next.verifying(name);
+    return next;
+  }
+
   /** Its first write makes the copy, and must come before another version is used. */
   #draft(name: string): Draft {
     const table = this.#revision.current();
@@ -349,7 +356,12 @@ export class Rows implements RowTable {
     const keyColumn = table.definition === undefined ? this.keyColumn : table.keyColumn;
     if (table.derivation === undefined) return new Rows(Revision.of(table), keyColumn);
     const next = new Rows(Revision.of(table), keyColumn, this.#lineage);
-    if (next.numRows === this.numRows) next.#byteLength = this.#byteLength;
+    if (next.numRows === this.numRows) {
+      next.#byteLength = this.#byteLength;
+    } else {
+      continueHistory(this, next, next.places, { changed: [] });
+      next.#origin = { id: this.#id, changed: [], addedFrom: this.places };
+    }
     return next;
   }
 
@@ -599,54 +611,10 @@ export class Rows implements RowTable {
     if (batch.numRows === 0) return this;
     checkRows(batch);
     if (isBulkBatch(batch, this.numRows) && this.#firstTaken(batch, name) < 0)
-      return yield* this.appendingCopy(batch, name);
+      return yield* this.drafting(name, (draft) => draft.loading(batch));
     const { table } = this.#revision;
     table.name = name;
     return this.apply(rowsOfBatch(table, batch).rows, [batch], name);
-  }
-
-  /**
-   * Like `upsert` of each batch in a step, on a copy without the definition. No old cells are kept, which
-   * would fill the heap if most rows change.
-   *
-   * @internal
-   * @param batches they fit, and have distinct keys
-   */
-  *upsertingCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
-    const base = this.#withRoomFor(
-      batches.reduce((sum, { numRows }) => sum + numRows, 0),
-      name,
-    );
-    return yield* base.#changingCopy(batches, name, undefined, (table, batch) =>
-      recordOf(table, rowsOfBatch(table, batch, { areDistinct: true }).rows, [batch]),
-    );
-  }
-
-  /**
-   * Like `upsertingCopy`, for the keys of rows to delete. The copy keeps the definition and the indexes.
-   *
-   * @internal
-   */
-  *deletingFromCopy(batches: readonly RecordBatch[], name: string): Steps<Rows> {
-    return yield* this.#changingCopy(batches, name, this.declaration, (table, batch) =>
-      recordOf(table, deletionsOf(keysIn(batch, this.keyColumn, name)), []),
-    );
-  }
-
-  *#changingCopy(
-    batches: readonly RecordBatch[],
-    name: string,
-    definition: TableDefinition | undefined,
-    resolve: (table: Table, batch: RecordBatch) => ChangeRecord,
-  ): Steps<Rows> {
-    const source = this.#revision.current();
-    const table = new Table(name, source.rows.copy(), source.keyColumn, definition);
-    table.adopt(source, true);
-    for (const batch of batches) {
-      table.apply(resolve(table, batch))?.release(Number.POSITIVE_INFINITY);
-      yield;
-    }
-    return Rows.of(table).keyedAs(this.keyColumn);
   }
 
   /**
@@ -755,35 +723,18 @@ export class Rows implements RowTable {
     assertRowsFit(this.schema, batch.schema, name);
     if (batch.numRows === 0) return this;
     checkRows(batch);
-    if (isBulkBatch(batch, this.numRows)) return finish(this.appendingCopy(batch, name));
+    if (isBulkBatch(batch, this.numRows)) return this.#loaded(batch, name);
     if (!this.#hasUniqueKeys(name)) return this.#withDuplicates(batch, name);
     const taken = this.#firstTaken(batch, name);
     const { table } = this.#revision;
     if (taken < 0) return this.apply(rowsOfBatch(table, batch, { areDistinct: true }).rows, [batch], name);
     if (table.definition !== undefined)
       throw table.violation(table.primary, table.rows.cellsOf(batch, taken));
-    return finish(this.appendingCopy(batch, name));
+    return this.#loaded(batch, name);
   }
 
-  /**
-   * Like `append`, in steps, on a copy that is indexed again.
-   *
-   * @internal
-   * @param batch its rows fit
-   */
-  *appendingCopy(batch: RecordBatch, name: string): Steps<Rows> {
-    checkRows(batch);
-    const base = this.#withRoomFor(batch.numRows, name);
-    const source = base.#revision.current();
-    const table = new Table(name, source.rows.copy(), source.keyColumn, source.definition);
-    table.adopt(source, false);
-    if (isHeavyBatch(batch, this.numRows)) table.rows.startChunk();
-    table.append(batch);
-    const next = new Rows(Revision.of(table), this.keyColumn, base.#lineage);
-    yield* next.verifying(name);
-    continueHistory(base, next, next.places, { changed: [] });
-    if (base === this) next.#origin = { id: this.#id, changed: [], addedFrom: this.places };
-    return next;
+  #loaded(batch: RecordBatch, name: string): Rows {
+    return finish(this.drafting(name, (draft) => draft.loading(batch)));
   }
 
   /** All rows in order, in at least one batch. The caller must not change the array. */
