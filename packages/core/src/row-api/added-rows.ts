@@ -1,11 +1,11 @@
 /** `append` and `upsert` in an embedded store. Few rows become row changes, and many stay a batch. */
 import type { RecordBatch } from "apache-arrow";
 import { checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { bufferOf } from "../engine/draft.ts";
+import { bufferOf, Draft } from "../engine/draft.ts";
 import { countRows } from "../engine/range-scan.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { isTableBy, Table } from "../engine/table.ts";
-import { definitionOf, type PlainValue } from "../engine/value.ts";
+import { definitionOf, NEWEST } from "../engine/value.ts";
 import { isKhonsuError } from "../errors.ts";
 import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { keyMismatch } from "../table/definition.ts";
@@ -15,7 +15,6 @@ import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
 import { definingValue } from "../transaction/reads.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
-import { mergeRows } from "../values/table-writes.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 
 export function append(
@@ -130,8 +129,9 @@ function addStep(
     start !== undefined && previous === undefined && !(start instanceof Table) && keyColumn === undefined;
   if (isPlain || former?.operation.kind === "delete") {
     if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, false);
-    const value = isPlain ? mergeRows(start, batch, undefined, key) : batch;
-    continueWrite(state, key, { kind: "put", value: value as PlainValue }, policy, keyColumn !== undefined);
+    const draft = new Draft(key, undefined, NEWEST, isPlain ? start : undefined);
+    draft.add(batch, undefined);
+    continueWrite(state, key, { kind: "put", value: draft.value! }, policy, keyColumn !== undefined);
     return;
   }
   const declared = state.host.hasDefinitions ? definingValue(state, key) : undefined;

@@ -2,6 +2,8 @@
  * A table as an immutable value, whose rows are found and changed by key. It is a view of a revision of the
  * engine's table, which takes and returns rows as batches. A shard makes one for each commit that it reads,
  * and a client of a cluster for the rows that it has read or written.
+ *
+ * The next version is the result of a change record, or the table of a finished `Draft`.
  */
 
 import type { RecordBatch, Schema } from "apache-arrow";
@@ -18,7 +20,7 @@ import { deletionsOf, filledBuffer, isBulk, isBulkBatch, rowsOfBatch } from "../
 import { growthOf, measureSize } from "../engine/capacity.ts";
 import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
-import { Draft } from "../engine/draft.ts";
+import { Draft, replaceRows } from "../engine/draft.ts";
 import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
 import { preparingCopies } from "../engine/indexes/array-copies.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
@@ -29,7 +31,7 @@ import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { cellsOf, entryOf, type Found, type TableReader } from "../engine/table-reader.ts";
-import { NEWEST } from "../engine/value.ts";
+import { NEWEST, type PlainValue } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
 import { isOrdered } from "../row-codec/row-type.ts";
@@ -342,6 +344,17 @@ export class Rows implements RowTable {
     const next = this.#resultOf(draft);
     yield* next.verifying(name);
     return next;
+  }
+
+  /**
+   * The result of the engine's `replaceRows`, with all indexes built if it is a new table.
+   *
+   * @internal
+   */
+  replacedBy(rows: PlainValue | Rows, name: string): PlainValue | Rows {
+    const given = rows instanceof Rows ? rows.#revision.current() : rows;
+    const result = replaceRows(this.#revision.table, given, name);
+    return result === given ? rows : Rows.of(result as Table).verify(name);
   }
 
   /** Its first write makes the copy, and must come before another version is used. */

@@ -1,6 +1,7 @@
 /**
- * The rules that every write of a table obeys, regardless of entry point and kind of store (TB-2, TB-3). The
- * embedded store, a thread's replica and a shard all call these functions.
+ * The writes of a whole table for the immutable values of a cluster (TB-2, TB-3). These functions find the
+ * table over a value and give rows its columns, as a shard must before it logs them. The engine's `Draft`
+ * makes the new table.
  */
 
 import type { RecordBatch } from "apache-arrow";
@@ -11,12 +12,12 @@ import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { checkIndexes } from "../engine/draft.ts";
 import { isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
-import { conformBatch, conformWhole, type Replaced } from "../table/conform.ts";
+import { conformBatch, type Replaced } from "../table/conform.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { planTableChange, type TableChange } from "../table/table-change.ts";
 import { Rows } from "./rows.ts";
-import { appendRows, chunksOf, fromChunks, type StoredValue, tableOver, toBatch } from "./stored-value.ts";
+import { appendRows, chunksOf, fromChunks, type StoredValue, tableOver } from "./stored-value.ts";
 
 /** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
@@ -54,10 +55,7 @@ export function withDefinition(rows: StoredValue, definition: TableDefinition, k
  * @internal
  */
 export function replaceRows(base: StoredValue | undefined, rows: StoredValue, key: string): StoredValue {
-  const definition = definitionOf(base);
-  if (definition === undefined) return rows;
-  if (definitionOf(rows) === definition) return rows;
-  return declaredTable(conformWhole(base!.schema, toBatch(rows), key), definition, key);
+  return base instanceof Rows ? base.replacedBy(rows, key) : rows;
 }
 
 /**
