@@ -23,6 +23,22 @@ const mutants: readonly Mutant[] = [
     replace: "definition !== null",
   },
   {
+    name: "tb-2-upsert-drops-definition",
+    trial: testTrial("core", "src/values/merge-in-steps.test.ts"),
+    description: "In a shard, an upsert that copies the table leaves it without its definition.",
+    file: core("engine/draft.ts"),
+    search: "if (definition !== undefined) this.redefine({ schema, sources: undefined, definition });",
+    replace: "",
+  },
+  {
+    name: "tb-13-upsert-counts-as-append",
+    trial: testTrial("core", "src/values/merge-in-steps.test.ts"),
+    description: "A table whose rows were replaced or deleted in steps counts as one with added rows.",
+    file: core("engine/draft.ts"),
+    search: "table.derivation = undefined;",
+    replace: "",
+  },
+  {
     name: "tb-3-upsert-erases-columns",
     description: "An upsert through a row type erases the columns that the row type lacks.",
     file: core("values/table-writes.ts"),

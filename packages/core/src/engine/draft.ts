@@ -5,7 +5,7 @@
  *
  * The embedded store calls `add`, `change` and `define`, which cannot be paused. A shard has conformed its
  * rows before it logs them, and must pause (TB-13). Through `Rows` it calls `redefine` and the methods that
- * yield steps. Their errors, and the order of these, are the verdicts of logged entries (TX-43).
+ * yield steps. Their errors, and the order of these, are the verdicts of logged entries.
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";

@@ -1,8 +1,10 @@
-// Tests the steps of a merge that is too small for a copy of the table (TB-13).
+// Tests the steps of a large merge, in place and on a draft of the table (TB-13).
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { finish } from "../table/steps.ts";
+import type { Draft } from "../engine/draft.ts";
+import { finish, type Steps } from "../table/steps.ts";
 import { mergeInSteps } from "./merge-in-steps.ts";
+import type { Rows } from "./rows.ts";
 import { toBatch } from "./stored-value.ts";
 import { declaredTable } from "./table-writes.ts";
 
@@ -48,4 +50,37 @@ test("TB-7: an upsert may swap unique values between rows of different steps", (
   });
   const merged = toBatch(finish(mergeInSteps(table, rows, "id", "seats")));
   expect([merged.numRows, merged.get(1500)!.seat, merged.get(5000)!.seat]).toEqual([TABLE_ROWS, 5000, 1500]);
+});
+
+/** The table after all steps, and how many pauses they allow. */
+function drafted(write: (draft: Draft) => Steps<void>): { result: Rows; pauses: number } {
+  let pauses = 0;
+  const result = finish(
+    table.drafting("seats", function* (draft) {
+      for (const _ of write(draft)) {
+        pauses++;
+        yield;
+      }
+    }),
+  );
+  return { result, pauses };
+}
+
+test("a draft upserts each batch in a step, and checks unique values after the last one", () => {
+  const moved = (id: number, seat: number) => seats(id, 1, (_, each) => each.fill(seat));
+  const { result, pauses } = drafted((draft) => draft.upserting([moved(1, 2), moved(2, 1)]));
+  expect([pauses, result.cellsAt(1, "seats"), table.cellsAt(1, "seats")]).toEqual([2, [1, 2], [1, 1]]);
+  expect(() => drafted((draft) => draft.upserting([moved(1, 2)]))).toThrow(
+    expect.objectContaining({ code: "KHONSU_CONSTRAINT_VIOLATED", index: "bySeat" }),
+  );
+});
+
+test("only the result of a draft that appends counts as the table with added rows", () => {
+  const added = (write: (draft: Draft) => Steps<void>) =>
+    drafted(write)
+      .result.addedTo(table)
+      ?.map(({ numRows }) => numRows);
+  expect(added((draft) => draft.loading(seats(TABLE_ROWS, 3)))).toEqual([3]);
+  expect(added((draft) => draft.upserting([seats(TABLE_ROWS - 1, 3)]))).toBeUndefined();
+  expect(added((draft) => draft.deleting([seats(0, 3)]))).toBeUndefined();
 });
