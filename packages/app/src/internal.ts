@@ -14,6 +14,7 @@ export {
 } from "./connection/protocol.ts";
 export { isApp } from "./definition.ts";
 export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
+export type { AppCode, Supervisor } from "./execution/supervisor.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";

@@ -1,6 +1,8 @@
 /** The limits of a running app, and its view of the platform. */
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { CallError } from "./errors.ts";
+import { StuckCalls } from "./execution/stuck-calls.ts";
+import type { Supervisor } from "./execution/supervisor.ts";
 import { type NextTurn, nextTurnOf } from "./next-turn.ts";
 
 export interface AppLimits {
@@ -53,6 +55,9 @@ export interface Environment {
   readonly wallClock: () => number;
   readonly onEvent: (event: AppEvent) => void;
   readonly nextTurn: NextTurn;
+  /** Defined in a node that owns its process. */
+  readonly supervisor: Supervisor | undefined;
+  readonly stuck: StuckCalls;
 }
 
 const MIB = 2 ** 20;
@@ -71,7 +76,7 @@ const DEFAULT_LIMITS: AppLimits = {
 };
 
 /** @throws CallError `KHONSU_INVALID_OPTION` */
-export function environmentOf(options: StartAppOptions): Environment {
+export function environmentOf(options: StartAppOptions, supervisor?: Supervisor): Environment {
   const { runtime = systemRuntime, wallClock = Date.now, onEvent = printError } = options;
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   for (const [name, value] of Object.entries(limits)) {
@@ -81,7 +86,8 @@ export function environmentOf(options: StartAppOptions): Environment {
       `${name} is not a limit with a positive whole number: ${value}`,
     );
   }
-  return { limits, runtime, wallClock, onEvent, nextTurn: nextTurnOf(runtime) };
+  const nextTurn = supervisor?.nextTurn ?? nextTurnOf(runtime);
+  return { limits, runtime, wallClock, onEvent, nextTurn, supervisor, stuck: new StuckCalls(runtime) };
 }
 
 function printError(event: AppEvent): void {

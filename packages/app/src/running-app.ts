@@ -10,11 +10,12 @@ import type { App, AppFunction, User } from "./definition.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
 import { AloneRunner } from "./execution/alone.ts";
-import { type AppStore, type Call, failureReply, UNAVAILABLE } from "./execution/call.ts";
+import { type AppStore, type Call, failureReply, runValidator, UNAVAILABLE } from "./execution/call.ts";
 import { Confirmations } from "./execution/confirmations.ts";
 import { MutationQueue } from "./execution/mutation-queue.ts";
 import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
+import type { Supervisor } from "./execution/supervisor.ts";
 import { frozenUser } from "./frozen-user.ts";
 import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
@@ -71,10 +72,10 @@ export async function deployApp<A extends App>(
   app: A,
   store: AppStore,
   options: StartAppOptions,
-  control: DeploymentControl,
+  control: DeploymentControl & { readonly supervisor?: Supervisor | undefined },
 ): Promise<RunningApp<A>> {
   provideCodec(codec);
-  const environment = environmentOf(options);
+  const environment = environmentOf(options, control.supervisor);
   await prepareStore(app, store, environment, control);
   const routes = new OutcomeRoutes(app, store, environment);
   await routes.open();
@@ -206,7 +207,11 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     }
     const validate = () => validArguments(name, definition, text, this.#environment);
     try {
-      const args = validate();
+      const user = caller.kind === "user" ? caller.user : undefined;
+      const args =
+        definition.args === undefined
+          ? validate()
+          : runValidator({ name, user, id }, validate, this.#environment);
       if (!(args instanceof Promise)) return firstThen(args, validate);
       return args.then((valid) => firstThen(valid, validate), unlessInvalid);
     } catch (error) {
@@ -226,6 +231,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     const start = (outcome: OutcomeKey | undefined) => {
       if (this.#isClosed) return UNAVAILABLE;
       const call: Call = {
+        id,
         name,
         definition,
         tables: this.#app.tables,

@@ -1,5 +1,5 @@
 /** AP-3 to AP-6, AP-9: how calls share transactions, and how one that misbehaves is kept from the others. */
-import { Khonsu, KhonsuError, Transaction } from "@khonsu/core";
+import { Khonsu, KhonsuError, systemRuntime, Transaction } from "@khonsu/core";
 import { describe, expect, test, vi } from "vitest";
 import { z } from "zod";
 import { AppError, type AppLimits, type AppStore, app, startApp } from "../src/index.ts";
@@ -369,5 +369,32 @@ test.for(STORES)(
     };
     const { results, balances } = await perform(subject, [notAwaited, refused]);
     expect([results, balances]).toEqual([[undefined, "SOLD_OUT"], { ann: 1 }]);
+  },
+);
+
+test.each(["perform", "inspect"] as const)(
+  "AP-27 a loop of reads in %s ends at its deadline, even if it catches the error, and does not run again",
+  async (name) => {
+    await using db = await Khonsu.open();
+    let [nowMs, runs] = [0, 0];
+    const runtime = { ...systemRuntime, now: () => nowMs };
+    const endless: Body = async (context) => {
+      runs++;
+      try {
+        for (; ; nowMs += 10) await context.tables.accounts.get("ann");
+      } catch {
+        return "caught";
+      }
+    };
+    await using running = await startApp(bank(endless, increment), db, { runtime, onEvent() {} });
+    const request = {
+      name,
+      args: "0",
+      caller: { kind: "anonymous" },
+      id: `${Date.now()}-0123456789abcdef`,
+    } as const;
+    const replies = [running.respond(request), running.anonymous.perform(1)];
+    expect(await Promise.all(replies)).toEqual([expect.stringContaining("KHONSU_TIMEOUT"), 1]);
+    expect([await running.respond(request), runs]).toEqual([await replies[0], 1]);
   },
 );

@@ -9,6 +9,7 @@ import {
   SOCKET_PATH,
   serveForwarded,
 } from "@khonsu/app/internal";
+import type { ShardAccess } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import { type ClusterSecret, connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
@@ -26,13 +27,16 @@ import { Deployments } from "./deployments.ts";
 import { keySourceOf } from "./key-sources.ts";
 import { loadApp } from "./load-app.ts";
 import { SubscriptionLimits } from "./subscription-limits.ts";
+import { isolatedShards } from "./supervision/isolated-shards.ts";
+import { Watchdog } from "./supervision/watchdog.ts";
 import { Users } from "./users.ts";
 
 export interface AppHostOptions {
   readonly config: NodeConfig;
   readonly settings: AppSettings;
   readonly secret: ClusterSecret | undefined;
-  readonly store: AppStore;
+  /** @param wrap receives the access to the shards, and returns the one that the store uses */
+  readonly storeWith: (wrap: (shards: ShardAccess) => ShardAccess) => AppStore;
   readonly telemetry: Pick<Telemetry, "log" | "metrics">;
   readonly forwarding: ForwardingOptions;
   /** Whether the node owns its process. */
@@ -65,7 +69,7 @@ export class AppHost {
    * @throws NodeError `KHONSU_APP_FAILED`, `KHONSU_CONFIG_INVALID`
    */
   static async open(options: AppHostOptions): Promise<AppHost> {
-    const { config, secret, settings, store, telemetry } = options;
+    const { config, secret, settings, storeWith, telemetry } = options;
     if (config.users !== undefined && !authenticatesPeers(config, secret)) {
       const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
       throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
@@ -76,15 +80,23 @@ export class AppHost {
     const platform = { runtime: systemRuntime, wallClock: Date.now, onFailure };
     const users =
       config.users && (await Users.open(config.users, { ...platform, source: keySourceOf(config.users) }));
+    const limitMs = settings.blockingMs ?? settings.timeoutMs;
+    const isDeploying = (): boolean => deployments.isDeploying;
+    const watchdog = options.isProcess
+      ? new Watchdog({ limitMs, log: telemetry.log, isDeploying })
+      : undefined;
+    const tracker = watchdog?.tracker;
     const deployments = new Deployments({
       settings,
-      store,
+      store: storeWith((shards) => (tracker === undefined ? shards : isolatedShards(shards, tracker))),
+      tracker,
       log: telemetry.log,
       onEvent: log.onEvent,
       load: loadApp,
       now: systemRuntime.now,
       print: settings.watch && options.isProcess ? (text) => process.stderr.write(text) : undefined,
     });
+    watchdog?.start();
     await deployments.open().catch((error) => {
       users?.close();
       throw error;
@@ -112,15 +124,9 @@ export class AppHost {
   }
 
   start(): void {
-    const { isProcess, telemetry } = this.#options;
     this.#deployments.start();
-    if (!isProcess) return;
     // SIGHUP has to end a node whose terminal is closed, and Node reserves SIGUSR1.
-    process.on("SIGUSR2", this.#deployments.reload);
-    // By default a promise that a function has forgotten to await would end the process.
-    process.on("unhandledRejection", (err) =>
-      telemetry.log.error({ err }, "nothing awaits a rejected promise"),
-    );
+    if (this.#options.isProcess) process.on("SIGUSR2", this.#deployments.reload);
   }
 
   routes(access: HttpAccess): AppRoutes {

@@ -8,6 +8,7 @@ import { NodeError } from "../node/config/errors.ts";
 import type { Logger } from "../node/logger.ts";
 import type { LoadedApp, loadApp } from "./load-app.ts";
 import { describeThrown } from "./load-failure.ts";
+import { type CodeTracker, MODULE } from "./supervision/code-tracker.ts";
 
 export interface DeploymentOptions {
   readonly settings: AppSettings;
@@ -15,6 +16,8 @@ export interface DeploymentOptions {
   readonly log: Logger;
   readonly onEvent: (event: AppEvent) => void;
   readonly load: typeof loadApp;
+  /** Undefined unless the node owns its process. */
+  readonly tracker?: CodeTracker | undefined;
   /** Milliseconds from a monotonic clock. */
   readonly now: () => number;
 }
@@ -35,12 +38,12 @@ export class Deployment {
   constructor(options: DeploymentOptions, onFile: (path: string) => void) {
     this.#options = options;
     this.startedAt = options.now();
-    this.loading = options
-      .load(options.settings.module, { onFile, ended: this.#ended.signal })
-      .then((app) => {
-        this.#isLoaded = true;
-        return app;
-      });
+    this.loading = this.#asModule(() =>
+      options.load(options.settings.module, { onFile, ended: this.#ended.signal }),
+    ).then((app) => {
+      this.#isLoaded = true;
+      return app;
+    });
   }
 
   get isLoaded(): boolean {
@@ -63,7 +66,7 @@ export class Deployment {
    * @throws NodeError `KHONSU_APP_FAILED`; any error once it is given up
    */
   async start({ app }: LoadedApp): Promise<RunningApp> {
-    const { log, onEvent, settings, store } = this.#options;
+    const { log, onEvent, settings, store, tracker: supervisor } = this.#options;
     const { signal } = this.#givenUp;
     const options = { limits: { timeoutMs: settings.timeoutMs }, onEvent };
     const onMigration = (name: string): void => {
@@ -72,7 +75,9 @@ export class Deployment {
     for (let attempts = 1; ; attempts++) {
       this.#migration = undefined;
       try {
-        return await deployApp(app, store, options, { signal, onMigration });
+        return await this.#asModule(() =>
+          deployApp(app, store, options, { signal, onMigration, supervisor }),
+        );
       } catch (cause) {
         signal.throwIfAborted();
         if (!isTemporary(cause)) {
@@ -93,7 +98,13 @@ export class Deployment {
 
   /** Aborts the signal of the version. */
   end(): void {
-    this.#ended.abort();
+    this.#asModule(() => this.#ended.abort());
+  }
+
+  /** The exceptions of the callbacks that `run` leaves are the app's (AP-27). */
+  #asModule<T>(run: () => T): T {
+    const { tracker } = this.#options;
+    return tracker === undefined ? run() : tracker.enter(MODULE, run);
   }
 }
 

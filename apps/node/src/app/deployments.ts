@@ -55,6 +55,10 @@ export class Deployments {
     return this.current === undefined && this.#open.size === 0 ? this.#refusal?.error : undefined;
   }
 
+  get isDeploying(): boolean {
+    return this.#open.size > 0;
+  }
+
   /** What the operator should know about the versions that do not serve. */
   get notes(): string[] {
     const notes = [...this.#open].flatMap(({ isGivenUp, startedAt, step }) => {

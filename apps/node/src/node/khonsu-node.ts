@@ -6,6 +6,7 @@
  */
 
 import { join } from "node:path";
+import type { AppStore } from "@khonsu/app";
 import {
   ClusterMember,
   ClusterSession,
@@ -14,6 +15,7 @@ import {
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
+  type ShardAccess,
 } from "@khonsu/cluster";
 import { ReplicaComparison, SHARD_BYTES_DEFAULT } from "@khonsu/cluster/internal";
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
@@ -190,8 +192,7 @@ export class KhonsuNode implements RunningNode {
     body: (tx: ClusterTransaction) => R | Promise<R>,
     options?: ClusterTransactOptions,
   ): Promise<R> {
-    const isKnown = (): boolean => this.#running().directory.state !== undefined;
-    if (!isKnown()) await this.#until(isKnown);
+    if (!this.#knowsCluster()) await this.#until(this.#knowsCluster);
     return this.#own().transact(body, options);
   }
 
@@ -208,6 +209,10 @@ export class KhonsuNode implements RunningNode {
   }
 
   session(): ClusterSession {
+    return this.#newSession((shards) => shards);
+  }
+
+  #newSession(wrap: (shards: ShardAccess) => ShardAccess): ClusterSession {
     const { node, directory } = this.#running();
     if (directory.state === undefined) {
       throw new NodeError(
@@ -217,7 +222,7 @@ export class KhonsuNode implements RunningNode {
     }
     const { meter } = this.#telemetry;
     return new ClusterSession({
-      shards: meter.shards(node.router),
+      shards: wrap(meter.shards(node.router)),
       coordinator: meter.coordinator(
         limited(withinRoom(node.coordinators, this.#room), this.#config.limits.messageBytes),
       ),
@@ -331,6 +336,8 @@ export class KhonsuNode implements RunningNode {
     );
   }
 
+  readonly #knowsCluster = (): boolean => this.#running().directory.state !== undefined;
+
   /** The session that all transactions of this handle share. */
   #own(): ClusterSession {
     this.#running();
@@ -358,11 +365,28 @@ export class KhonsuNode implements RunningNode {
       config,
       settings,
       secret,
-      store: this,
+      storeWith: (wrap) => this.#appStore(wrap),
       telemetry: this.#telemetry,
       forwarding,
       isProcess: this.#isProcess,
     });
+  }
+
+  /** A session of its own, which begins once the node knows its cluster. */
+  #appStore(wrap: (shards: ShardAccess) => ShardAccess): AppStore {
+    let session: ClusterSession | undefined;
+    const opened = (): ClusterSession => {
+      this.#running();
+      session ??= this.#newSession(wrap);
+      return session;
+    };
+    return {
+      transact: async (body, options) => {
+        if (!this.#knowsCluster()) await this.#until(this.#knowsCluster);
+        return opened().transact(body, options);
+      },
+      live: (body, options) => opened().live(body, options),
+    };
   }
 
   #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): PeerNetwork {

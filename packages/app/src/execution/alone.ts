@@ -25,6 +25,8 @@ import {
   windowOf,
   writeOwnRow,
 } from "./outcomes.ts";
+import { StuckError } from "./stuck-calls.ts";
+import { isolate } from "./supervisor.ts";
 
 /** The stores of this release have these members. */
 type NestedTransaction = TransactionContext &
@@ -44,6 +46,7 @@ export class AloneRunner {
   /** Resolves with the reply, and never rejects. A batch must have reserved the call's outcome. */
   async run(call: Call): Promise<string> {
     if (this.#isClosed) return UNAVAILABLE;
+    const { supervisor } = this.#environment;
     let thrown: unknown;
     /** Defined while the body runs. */
     let running: NestedTransaction | undefined;
@@ -52,12 +55,14 @@ export class AloneRunner {
       const onCommit = tx.onCommit.bind(tx);
       tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
       try {
+        if (supervisor !== undefined) await isolate(supervisor);
         running = tx;
         const reply = await runBody(call, tx, this.#environment);
         await tx.finishOperations?.();
         return reply;
       } catch (error) {
-        if (isAppError(error)) thrown = error;
+        // A nested transaction that the body has left open would replace the error.
+        if (isAppError(error) || error instanceof StuckError) thrown = error;
         throw error;
       } finally {
         if (running === tx) running = undefined;

@@ -1,12 +1,17 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
+import { errorReply } from "../reply.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
 import { type Call, failureReply } from "./call.ts";
 import { CallScope } from "./call-scope.ts";
 import { BatchOutcomes, type OutcomeLog } from "./outcome-log.ts";
+import { StuckError } from "./stuck-calls.ts";
+import { isolate } from "./supervisor.ts";
 
 /** Ends an attempt whose transaction is blocked by the operations of an evicted call. */
 export const STALLED = new Error("A call has stalled its batch");
+/** Ends an attempt in which a call had to be ended. */
+export const STUCK = new Error("A call of the batch was stuck");
 /** In place of a reply: the call may run alone once the batch has committed. */
 export const ALONE = "";
 const SAVEPOINT = "call";
@@ -19,7 +24,7 @@ export interface BatchedCall extends Call {
 /**
  * @returns the replies, which hold only if the transaction commits. A call has none if it did not fit into
  *   the batch (AP-5), or has to wait for its predecessor (AP-23).
- * @throws STALLED; the errors of the store
+ * @throws STALLED, STUCK; the errors of the store
  */
 export async function runBatch(
   tx: TransactionContext,
@@ -27,7 +32,7 @@ export async function runBatch(
   log: OutcomeLog,
 ): Promise<(string | undefined)[]> {
   const { environment } = log;
-  const { limits, runtime } = environment;
+  const { limits, runtime, stuck, supervisor } = environment;
   const outcomes = new BatchOutcomes(log, tx);
   const replies: (string | undefined)[] = [];
   let endsAt: number | undefined;
@@ -40,14 +45,20 @@ export async function runBatch(
     const key = call.outcome?.key;
     const finding = key === undefined ? undefined : outcomes.find(key);
     let reply = finding instanceof Promise ? await finding : finding;
+    // The further calls continue in the same turn, or in one that the store or their scope has isolated.
+    if (endsAt === undefined && supervisor !== undefined) await isolate(supervisor);
     // Otherwise a busy node would read the outcomes, and then have time for only one call.
     endsAt ??= runtime.now() + limits.batchMs;
-    if (reply === undefined && !call.isEvicted) {
+    if (reply === undefined && stuck.has(call)) {
+      reply = errorReply(new StuckError(call.name));
+      if (key !== undefined) outcomes.add(key, reply);
+    } else if (reply === undefined && !call.isEvicted) {
       const scope = new CallScope(environment);
       tx.savepoint(SAVEPOINT);
       const end = await scope.run(call, batchedTransaction(tx, scope, call.name));
       call.isEvicted = end.kind === "evicted" || end.kind === "stalled";
       if (end.kind === "stalled") throw STALLED;
+      if (end.kind === "stuck") throw STUCK;
       // The reads of a failed call stay in the transaction, so the commit confirms its error too.
       if (end.kind !== "returned") tx.rollbackTo(SAVEPOINT);
       tx.release(SAVEPOINT);

@@ -85,6 +85,10 @@ class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evi
     this.#open().onCommit(guardedHook(hook, this.#name, this.#scope.environment));
   }
 
+  guardOperations(check: (() => void) | undefined): void {
+    this.#scope.guard = check;
+  }
+
   get id(): never {
     return this.#scope.evict();
   }

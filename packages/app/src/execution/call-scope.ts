@@ -6,6 +6,7 @@
 import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import type { Environment } from "../options.ts";
 import { type Call, runBody } from "./call.ts";
+import { StuckError } from "./stuck-calls.ts";
 
 export type CallEnd =
   | { readonly kind: "returned"; readonly reply: string }
@@ -13,7 +14,9 @@ export type CallEnd =
   /** The call has to run alone. Its operations have finished, and can be rolled back. */
   | { readonly kind: "evicted" }
   /** The call has to run alone. Its operations block the transaction, which therefore cannot continue. */
-  | { readonly kind: "stalled" };
+  | { readonly kind: "stalled" }
+  /** The call was ended, perhaps amid its operations, so the transaction cannot continue either (AP-28). */
+  | { readonly kind: "stuck" };
 
 const EVICTED: CallEnd = { kind: "evicted" };
 const REVOKED = new KhonsuError(
@@ -25,6 +28,8 @@ export class CallScope {
   /** An estimate of the size of the rows that the call has written. */
   writtenBytes = 0;
   readonly environment: Environment;
+  /** Called before each operation. */
+  guard: (() => void) | undefined = undefined;
   /** Undefined while the body may use its handles. */
   #end: CallEnd | undefined = undefined;
   #isFinished = false;
@@ -45,15 +50,19 @@ export class CallScope {
       this.#checkSoon();
       runBody(call, handle, this.environment).then(
         (reply) => this.#endWith({ kind: "returned", reply }),
-        // `transact` would run the body again after such an error, which it does if the call runs alone.
-        (error) =>
-          this.#endWith(isKhonsuError(error) && error.retryable ? EVICTED : { kind: "threw", error }),
+        (error) => {
+          if (error instanceof StuckError && this.environment.stuck.has(call))
+            this.#finish({ kind: "stuck" });
+          // `transact` would run the body again after such an error, which it does if the call runs alone.
+          else this.#endWith(isKhonsuError(error) && error.retryable ? EVICTED : { kind: "threw", error });
+        },
       );
     });
   }
 
   /** @throws KhonsuError `KHONSU_TRANSACTION_CLOSED` once the call has ended */
   checkOpen(): void {
+    this.guard?.();
     if (this.#end === undefined) return;
     // A chain of operations that the body did not await continues. Its own transaction may wait for that.
     if (this.#end.kind === "returned") this.#end = EVICTED;

@@ -1,12 +1,16 @@
 /** A call that has been admitted: how its body runs, and which reply each way of ending gets. */
 import { isKhonsuError, type MaybePromise, type Store, type TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
-import { type AppFunction, type TableTypes, tablesIn, type User } from "../definition.ts";
+import type { TransactionHandle } from "@khonsu/core/transactions";
+import { type AppFunction, type TableTypes, tablesIn } from "../definition.ts";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { errorReply, refusal, resultReply } from "../reply.ts";
+import { Deadline } from "./deadline.ts";
 import type { OutcomeKey } from "./outcomes.ts";
+import { type CallIdentity, StuckError } from "./stuck-calls.ts";
+import { supervised } from "./supervisor.ts";
 
 /** An embedded store, a session or client of a cluster, or a node. */
 export type AppStore = Pick<Store, "transact" | "live">;
@@ -14,11 +18,9 @@ export type AppStore = Pick<Store, "transact" | "live">;
 /** The defaults of a store may be weaker. */
 export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as const;
 
-export interface Call {
-  readonly name: string;
+export interface Call extends CallIdentity {
   readonly definition: AppFunction;
   readonly tables: TableTypes;
-  readonly user: User | undefined;
   /** The arguments for one run of the body, which may change them. */
   readonly takeArguments: () => MaybePromise<unknown>;
   /** Undefined for a query, and for a call without an id. */
@@ -29,28 +31,65 @@ export interface Call {
   readonly onFailure: ((error: unknown) => void) | undefined;
 }
 
-/** Encodes the result inside the transaction, so that a result which cannot be sent rolls the call back. */
-export async function runBody(call: Call, tx: TransactionContext, environment: Environment): Promise<string> {
+/** The stores of this release have the further member. */
+export type GuardedTransaction = TransactionContext & Partial<Pick<TransactionHandle, "guardOperations">>;
+
+/**
+ * Call it after `isolate`. It encodes the result inside the transaction, so that a result which cannot be
+ * sent rolls the call back.
+ */
+export function runBody(call: Call, tx: GuardedTransaction, environment: Environment): Promise<string> {
+  const { stuck, supervisor } = environment;
+  if (stuck.has(call)) return Promise.reject(new StuckError(call.name));
+  if (supervisor === undefined) return execute(call, tx, environment);
+  const onStuck = (milliseconds: number) => {
+    tx.guardOperations?.(undefined);
+    return stuck.add(call, milliseconds);
+  };
+  return supervised(supervisor, "now", call.name, () => execute(call, tx, environment), onStuck);
+}
+
+async function execute(call: Call, tx: GuardedTransaction, environment: Environment): Promise<string> {
   const { definition, name, user } = call;
   const { limits, onEvent, runtime } = environment;
   const startedAt = runtime.now();
+  const deadline = new Deadline(call, startedAt, environment);
+  tx.guardOperations?.(deadline.check);
   try {
     const taken = call.takeArguments();
     const args = taken instanceof Promise ? await taken : taken;
     const result = await definition.run({ tables: tablesIn(tx, call.tables), tx, user }, args);
+    if (deadline.error !== undefined) throw deadline.error;
     return withinLimit(resultReply(result), environment);
+  } catch (error) {
+    throw deadline.error ?? error;
   } finally {
+    tx.guardOperations?.(undefined);
     const milliseconds = runtime.now() - startedAt;
     if (milliseconds >= limits.slowMs) onEvent({ kind: "slow", name, milliseconds });
   }
 }
 
-/** AP-9: the reply to a call that has failed. Only an `AppError` says why. */
+/** Runs a validator outside a body. @throws StuckError; the error of `validate` */
+export function runValidator(
+  call: CallIdentity,
+  validate: () => MaybePromise<unknown>,
+  { stuck, supervisor }: Environment,
+): MaybePromise<unknown> {
+  if (supervisor === undefined) return validate();
+  if (stuck.has(call)) return Promise.reject(new StuckError(call.name));
+  return supervised(supervisor, "nextTurn", call.name, validate, (milliseconds) =>
+    stuck.add(call, milliseconds),
+  );
+}
+
+/** AP-9: the reply to a call that has failed. Only an `AppError` and a timeout say why. */
 export function failureReply(
   { name, onFailure }: Pick<Call, "name" | "onFailure">,
   thrown: unknown,
   environment: Environment,
 ): string {
+  if (thrown instanceof StuckError) return errorReply(thrown);
   let error = thrown;
   try {
     if (isAppError(error)) return withinLimit(errorReply(error), environment);
@@ -64,11 +103,16 @@ export function failureReply(
 }
 
 /** AP-6: the error of a commit hook, also of an asynchronous one, is only reported. */
-export function guardedHook<T>(hook: (timestamp: T) => unknown, name: string, { onEvent }: Environment) {
+export function guardedHook<T>(hook: (timestamp: T) => unknown, name: string, environment: Environment) {
+  const { onEvent, supervisor } = environment;
+  const onStuck = () => new StuckError(`A hook of ${name}`);
   return (timestamp: T): void => {
-    new Promise((resolve) => resolve(hook(timestamp))).catch((error) =>
-      onEvent({ kind: "hookFailed", name, error }),
-    );
+    const run = () => hook(timestamp);
+    const running =
+      supervisor === undefined
+        ? new Promise((resolve) => resolve(run()))
+        : supervised(supervisor, "nextTurn", name, run, onStuck);
+    running.catch((error) => onEvent({ kind: "hookFailed", name, error }));
   };
 }
 

@@ -9,7 +9,7 @@ import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
-import { ALONE, type BatchedCall, runBatch, STALLED } from "./batch.ts";
+import { ALONE, type BatchedCall, runBatch, STALLED, STUCK } from "./batch.ts";
 import {
   type AppStore,
   type Call,
@@ -23,7 +23,7 @@ import { OutcomeLog } from "./outcome-log.ts";
 import { removeOutcomes, windowAt } from "./outcomes.ts";
 
 interface QueuedCall extends BatchedCall {
-  /** By the runtime's clock. */
+  /** By the runtime's clock, less the time that stuck calls have taken. */
   readonly expiresAt: number;
   readonly resolve: (reply: string) => void;
 }
@@ -99,13 +99,14 @@ export class MutationQueue {
   }
 
   #enqueue(call: Call): Promise<string> {
-    const { limits, runtime } = this.#environment;
-    const { name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
+    const { limits, runtime, stuck } = this.#environment;
+    const { id, name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
     this.#usedAt = runtime.now();
-    const expiresAt = this.#usedAt + limits.timeoutMs;
+    const expiresAt = this.#usedAt - stuck.lostMs + limits.timeoutMs;
     return new Promise((resolve) => {
       const isEvicted = false;
       this.#waiting.push({
+        id,
         name,
         definition,
         tables,
@@ -176,6 +177,7 @@ export class MutationQueue {
     } catch (error) {
       failure = { error };
     }
+    if (failure?.error === STUCK) return calls;
     const isDoubtful = failure !== undefined && isInDoubt(failure.error);
     const left: QueuedCall[] = [];
     for (const [i, call] of calls.entries()) {
@@ -220,7 +222,8 @@ export class MutationQueue {
   }
 
   #withoutExpired(calls: readonly QueuedCall[]): QueuedCall[] {
-    const now = this.#isClosed ? Number.POSITIVE_INFINITY : this.#environment.runtime.now();
+    const { runtime, stuck } = this.#environment;
+    const now = this.#isClosed ? Number.POSITIVE_INFINITY : runtime.now() - stuck.lostMs;
     for (const call of calls) if (call.expiresAt <= now) this.#reply(call, UNAVAILABLE);
     return calls.filter(({ expiresAt }) => expiresAt > now);
   }

@@ -6,7 +6,9 @@ import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
 import { type Caller, checkAccess, validArguments } from "../admission.ts";
 import { CallError } from "../errors.ts";
-import { type Call, failureReply, isOutage, runBody, UNAVAILABLE } from "../execution/call.ts";
+import { type Call, failureReply, isOutage, runBody, runValidator, UNAVAILABLE } from "../execution/call.ts";
+import { StuckError } from "../execution/stuck-calls.ts";
+import { isolate } from "../execution/supervisor.ts";
 import { errorReply } from "../reply.ts";
 import type { QuerySource } from "./query-source.ts";
 import type { WatchListener, WatchRequest } from "./watch.ts";
@@ -113,17 +115,19 @@ export class QueryRun {
     };
     const calls = parts.map((args) => ({
       ...shared,
+      id: args,
       takeArguments: () => validArguments(name, definition, args || undefined, environment),
     }));
-    for (const { takeArguments } of calls) await takeArguments();
+    for (const call of calls) await runValidator(call, call.takeArguments, environment);
     return calls;
   }
 
   async #runParts(calls: readonly Call[], tx: TransactionContext): Promise<readonly string[]> {
-    const { limits, runtime } = this.#source.environment;
+    const { limits, runtime, supervisor } = this.#source.environment;
     tx.onCommit((at) => {
       this.#at = at;
     });
+    if (supervisor !== undefined) await isolate(supervisor);
     let cancel = (): void => {};
     const timeout = new Promise<never>((_, reject) => {
       const message = () => `${this.#name} did not finish within ${limits.timeoutMs} ms`;
@@ -144,6 +148,7 @@ export class QueryRun {
     return runBody(call, tx, environment).catch((error) => {
       const isRetry = isKhonsuError(error, "KHONSU_RETRY_OUTSIDE_TRANSACT");
       if (isRetry && !this.#isStopped) this.#listener.onResult("waits");
+      if (error instanceof StuckError) throw error;
       if (isRetry || this.#isStopped || isOutage(error) || (isKhonsuError(error) && error.retryable))
         throw error;
       return failureReply(call, error, environment);

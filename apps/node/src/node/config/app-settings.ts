@@ -18,6 +18,14 @@ export const appSettings = z
       .max(3_600_000)
       .default(10_000)
       .describe("How long a call may wait for its batch, and how long it may then run, in milliseconds."),
+    blockingMs: z
+      .int()
+      .min(1)
+      .max(3_600_000)
+      .optional()
+      .describe(
+        "How long a function may keep the thread before it is ended, in milliseconds. Default: timeoutMs.",
+      ),
     argumentBytes: z
       .int()
       .min(1)
