@@ -25,6 +25,7 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { CommitToken } from "./locks/commit-token.ts";
 import { contentionOf } from "./locks/lock-names.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
@@ -129,9 +130,8 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     deadline ??= runtime.now() + MOVED_MS;
     const home = homeOf(tx, requests);
-    const random = tx.claim?.token ?? tx.lockToken ?? tx.host.randomId();
-    tx.lockToken = undefined;
-    let id: TransactionId = { birth: tx.host.clock.next(), random, home };
+    tx.token ??= new CommitToken(tx.host);
+    let id = tx.token.nextId(home);
     let result: CommitResult;
     try {
       result = await send(tx, id, requests, attempt);
@@ -140,7 +140,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
         attempt.pending = undefined;
         if ((await tx.claim?.renewAgainst(claim)) !== true) await waitForClaimRelease(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
-        id = { ...id, birth: tx.host.clock.next() };
+        id = tx.token.nextId(home);
         result = await send(tx, id, requests, attempt);
       }
     } catch (error) {

@@ -1,0 +1,25 @@
+/**
+ * The token of a transaction: the random part of the ids of all its attempts. Leaders recognize a retry by it
+ * (TX-50), let it pass its own claim (TX-56), and release its advisory lock when it commits (TX-33).
+ */
+import type { TransactionId } from "@khonsu/2pc";
+import type { SessionHost } from "../session-host.ts";
+
+export class CommitToken {
+  readonly value: number;
+  readonly #host: Pick<SessionHost, "clock" | "randomId">;
+  readonly #births: TransactionId["birth"][] = [];
+
+  constructor(host: Pick<SessionHost, "clock" | "randomId">) {
+    this.#host = host;
+    this.value = host.randomId();
+  }
+
+  /** A clock that was set back may repeat a timestamp. Ids must differ, so that id goes without the token. */
+  nextId(home: number): TransactionId {
+    const birth = this.#host.clock.next();
+    if (this.#births.includes(birth)) return { birth, random: this.#host.randomId(), home };
+    this.#births.push(birth);
+    return { birth, random: this.value, home };
+  }
+}
