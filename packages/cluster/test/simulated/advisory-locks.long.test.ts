@@ -108,7 +108,8 @@ describe("transactions that contend for the same keys", () => {
       };
       await cluster.runtime.settle(node.session().transact(overtaken));
       const tokens = new Set(ids.map(({ random }) => random));
-      expect([attempts, new Set(ids.map(formatTransactionId)).size, tokens.size]).toEqual([4, 7, 4]);
+      // The third of the other writers sends its commit twice, because it meets a claim (TX-50).
+      expect([attempts, new Set(ids.map(formatTransactionId)).size, tokens.size]).toEqual([4, 8, 4]);
     }));
 
   test("keep their locks and their order while the bodies are slower than a lease", () =>
