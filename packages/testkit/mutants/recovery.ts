@@ -247,7 +247,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-50-waits-without-claim",
-    trial: inCluster(STARVATION, "without a token: an index"),
+    trial: PROGRESS,
     description: "A commit that waits for locks has no claim on them.",
     file: cluster("replica/certifications.ts"),
     search: "if (obstacle !== undefined) this.#claims.noteWait(request, obstacle);",
