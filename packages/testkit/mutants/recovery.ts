@@ -143,7 +143,7 @@ const mutants: readonly Mutant[] = [
     trial: inCluster("src/session/locks/commit-token.test.ts"),
     description: "Two attempts have the same id after the clock was set back.",
     file: cluster("session/locks/commit-token.ts"),
-    search: "this.#births.includes(birth)",
+    search: "this.#timestamps.includes(timestamp)",
     replace: "false as boolean",
   },
   {

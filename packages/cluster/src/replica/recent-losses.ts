@@ -12,7 +12,7 @@ import type { ShardStatus } from "../shard/state-machine.ts";
 const RELATED_MS = 1000;
 
 interface LastAttempt {
-  readonly birth: TransactionId["birth"];
+  readonly id: TransactionId;
   readonly endedAt: number;
   /** The age of the transaction. */
   readonly since: CommitTimestamp;
@@ -24,15 +24,15 @@ export class RecentLosses {
   readonly #attempts = new Map<number, LastAttempt>();
 
   /** @returns the time since the previous attempt. Undefined for a first one, and for a repeated request. */
-  note({ birth, random }: TransactionId, since: CommitTimestamp, now: number): number | undefined {
+  note(id: TransactionId, since: CommitTimestamp, now: number): number | undefined {
     for (const [token, { endedAt }] of this.#attempts) {
       if (now - endedAt <= RELATED_MS) break;
       this.#attempts.delete(token);
     }
-    const previous = this.#attempts.get(random);
-    if (previous?.birth === birth) return undefined;
-    this.#attempts.delete(random);
-    this.#attempts.set(random, { birth, endedAt: now, since });
+    const previous = this.#attempts.get(id.random);
+    if (previous?.id.birth === id.birth) return undefined;
+    this.#attempts.delete(id.random);
+    this.#attempts.set(id.random, { id, endedAt: now, since });
     return previous && now - previous.endedAt;
   }
 

@@ -60,7 +60,7 @@ export class ClusterAttempts
   /** Whether the last attempt has failed a validation of its reads, without reaching a shard's log. */
   #hasFailedValidation = false;
   /** Whether the last attempt has asked for a certified snapshot. */
-  #hasAskedToCertify = false;
+  #wantedCertification = false;
   #token: CommitToken | undefined = undefined;
   #lock: AdvisoryLockClient | undefined = undefined;
   #claim: ClaimClient | undefined = undefined;
@@ -84,7 +84,7 @@ export class ClusterAttempts
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
       const next = nextAttempt(this.#history, this.#begunAt);
-      this.#hasAskedToCertify = next.kind === "certifiedSnapshot";
+      this.#wantedCertification = next.kind === "certifiedSnapshot";
       switch (next.kind) {
         case "backoff":
           return this.#begin(options);
@@ -247,7 +247,7 @@ export class ClusterAttempts
 
   noteRetry(): void {
     const last = this.#last;
-    // A live query begins its attempts by itself.
+    // A live query begins its attempts without this class.
     if (last === undefined) return;
     const endedAt = this.runtime.now();
     const certification = last.certifiedSnapshot === undefined ? "denied" : "granted";
@@ -258,7 +258,7 @@ export class ClusterAttempts
       runMs: endedAt - this.#bodyBegunAt - last.heldMs,
       hasWrites: last.writes.entries.length > 0,
       isSerializable: last.isolation === "serializable",
-      certification: this.#hasAskedToCertify ? certification : undefined,
+      certification: this.#wantedCertification ? certification : undefined,
       claim: this.#claim?.end(),
     });
     this.#token ??= last.token ?? new CommitToken(this.host);

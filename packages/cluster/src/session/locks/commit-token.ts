@@ -8,7 +8,7 @@ import type { SessionHost } from "../session-host.ts";
 export class CommitToken {
   readonly value: number;
   readonly #host: Pick<SessionHost, "clock" | "randomId">;
-  readonly #births: TransactionId["birth"][] = [];
+  readonly #timestamps: TransactionId["birth"][] = [];
 
   constructor(host: Pick<SessionHost, "clock" | "randomId">) {
     this.#host = host;
@@ -17,9 +17,10 @@ export class CommitToken {
 
   /** A clock that was set back may repeat a timestamp. Ids must differ, so that id goes without the token. */
   nextId(home: number): TransactionId {
-    const birth = this.#host.clock.next();
-    if (this.#births.includes(birth)) return { birth, random: this.#host.randomId(), home };
-    this.#births.push(birth);
-    return { birth, random: this.value, home };
+    const timestamp = this.#host.clock.next();
+    if (this.#timestamps.includes(timestamp))
+      return { birth: timestamp, random: this.#host.randomId(), home };
+    this.#timestamps.push(timestamp);
+    return { birth: timestamp, random: this.value, home };
   }
 }
