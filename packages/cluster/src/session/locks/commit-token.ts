@@ -3,14 +3,19 @@
  * (TX-50), let it pass its own claim (TX-56), and release its advisory lock when it commits (TX-33).
  */
 import type { TransactionId } from "@khonsu/2pc";
-import type { SessionHost } from "../session-host.ts";
+import type { HybridClock } from "../../time/hybrid-clock.ts";
+
+interface IdSource {
+  readonly clock: Pick<HybridClock, "next">;
+  randomId(): number;
+}
 
 export class CommitToken {
   readonly value: number;
-  readonly #host: Pick<SessionHost, "clock" | "randomId">;
+  readonly #host: IdSource;
   readonly #timestamps: TransactionId["birth"][] = [];
 
-  constructor(host: Pick<SessionHost, "clock" | "randomId">) {
+  constructor(host: IdSource) {
     this.#host = host;
     this.value = host.randomId();
   }
