@@ -59,6 +59,7 @@ export class ClusterAttempts
   #bodyBegunAt = 0;
   /** Whether the last attempt has failed a validation of its reads, without reaching a shard's log. */
   #hasFailedValidation = false;
+  #wasRecovered = false;
   /** Whether the last attempt has asked for a certified snapshot. */
   #wantedCertification = false;
   #token: CommitToken | undefined = undefined;
@@ -208,6 +209,7 @@ export class ClusterAttempts
     }
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
     if (error.code === "KHONSU_SNAPSHOT_TOO_OLD") this.#wasTooOld = true;
+    this.#wasRecovered = error.detail.reason === "recovery";
     this.#hasFailedValidation =
       error.code === "KHONSU_SERIALIZATION_FAILURE" && this.#last!.refusal === undefined;
     return true;
@@ -253,6 +255,7 @@ export class ClusterAttempts
     const certification = last.certifiedSnapshot === undefined ? "denied" : "granted";
     this.#history = afterFailure(this.#history, {
       loss: last.refusal ?? (this.#hasFailedValidation ? "invalid" : undefined),
+      wasRecovered: this.#wasRecovered,
       begunAt: this.#begunAt,
       endedAt,
       runMs: endedAt - this.#bodyBegunAt - last.heldMs,
@@ -261,6 +264,8 @@ export class ClusterAttempts
       certification: this.#wantedCertification ? certification : undefined,
       claim: this.#claim?.end(),
     });
+    // After an abort by recovery too, a claim must cover the writes that only locks can refuse.
+    if (this.#history.lastLoss === "busy") last.refusal = "busy";
     this.#token ??= last.token ?? new CommitToken(this.host);
     if (this.#history.writer !== undefined) this.#claim ??= new ClaimClient(this.host, this.#token.value);
   }

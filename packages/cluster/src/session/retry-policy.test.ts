@@ -82,6 +82,11 @@ test("a body that writes and fails validation counts as a writer only after a ce
   expect(after([invalid, { ...invalid, certification: "granted" }, invalid]).kind).toBe("claim");
 });
 
+test("an abort by recovery counts as a loss only for a writer that has lost before", () => {
+  const recovered: FailedAttempt = { ...OUTAGE, wasRecovered: true };
+  expect([after([WRITER, recovered]).kind, after([recovered, recovered]).kind]).toEqual(["claim", "backoff"]);
+});
+
 test("a wait for a change ends the starvation", () => {
   for (const attempt of [READER, WRITER])
     expect(nextAttempt(afterWait(historyOf([attempt, attempt])), 5000).kind).toBe("backoff");

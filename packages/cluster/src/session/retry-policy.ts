@@ -32,6 +32,8 @@ export interface FailedAttempt {
    * that reached no log. Undefined if it failed for another reason, such as an outage.
    */
   readonly loss: "conflict" | "busy" | "invalid" | undefined;
+  /** Whether recovery has aborted it, because it was prepared for too long. */
+  readonly wasRecovered?: boolean;
   readonly begunAt: number;
   readonly endedAt: number;
   /** How long it ran, without its waits for advisory locks and claims. */
@@ -112,7 +114,10 @@ function scopeAfter(failedClaims: number): ClaimPlan["scope"] {
   return failedClaims < CLAIMS_WITHOUT_PREFIX_MAX ? "tables" : "prefix";
 }
 
-export function afterFailure(history: RetryHistory, attempt: FailedAttempt): RetryHistory {
+export function afterFailure(history: RetryHistory, failed: FailedAttempt): RetryHistory {
+  // The rivals that a slow writer has lost to are still there, so its next attempt needs a claim as before.
+  const isStillContended = failed.wasRecovered === true && history.writer !== undefined;
+  const attempt: FailedAttempt = isStillContended ? { ...failed, loss: "busy" } : failed;
   const writer = writerAfter(history.writer, attempt);
   const outdatedAt = attempt.loss !== undefined && attempt.isSerializable ? attempt.begunAt : undefined;
   return {
