@@ -29,7 +29,7 @@ export function putCommand(): Command {
         "update the rows with the same value in the key column, add the others",
       ).conflicts(["append"]),
     )
-    .option("--key-column <name>", 'key column of --upsert (default: "id")')
+    .option("--key-column <name>", 'key column of --upsert (default: the key of the table, or else "id")')
     .addOption(
       new Option("--if-absent", "write only if the key is absent").conflicts([
         "append",
