@@ -178,6 +178,30 @@ test.each(["", "token", "begin 1", "ping\n".repeat(30_000).trim()])(
   },
 );
 
+test("AP-23 a client's mutations keep their order on each node, over overloads and lost connections", async () => {
+  await connect(ADMIN).addShow({ name: "queue", left: 1000 });
+  for (const [i, address] of cluster.addresses.entries()) {
+    let messages = 0;
+    const webSocket = (url: string) => {
+      const socket = new WebSocket(url);
+      socket.addEventListener("message", (event) => {
+        if (++messages % 7 !== 0) return;
+        event.stopImmediatePropagation();
+        socket.close();
+      });
+      return socket;
+    };
+    const api = connectApp<typeof tickets>({
+      addresses: [address],
+      token: await userToken(`jo${i}`),
+      webSocket,
+    });
+    const seats = await Promise.all(Array.from({ length: 100 }, () => api.book({ show: "queue" })));
+    expect(seats).toEqual(seats.map((_, n) => 1000 - 100 * i - n));
+    api.close();
+  }
+});
+
 test("every call is applied once while replies are lost and the leader stops", async () => {
   const token = await userToken("fay");
   let attempts = 0;
