@@ -3,6 +3,7 @@ import { type Runtime, systemRuntime } from "@khonsu/core";
 import { CallError } from "./errors.ts";
 import { StuckCalls } from "./execution/stuck-calls.ts";
 import type { Supervisor } from "./execution/supervisor.ts";
+import { Validations } from "./execution/validations.ts";
 import { type NextTurn, nextTurnOf } from "./next-turn.ts";
 
 export interface AppLimits {
@@ -57,6 +58,8 @@ export interface Environment {
   readonly nextTurn: NextTurn;
   /** Defined in a node that owns its process. */
   readonly supervisor: Supervisor | undefined;
+  /** Defined together with the supervisor. */
+  readonly validations: Validations | undefined;
   readonly stuck: StuckCalls;
 }
 
@@ -87,7 +90,9 @@ export function environmentOf(options: StartAppOptions, supervisor?: Supervisor)
     );
   }
   const nextTurn = supervisor?.nextTurn ?? nextTurnOf(runtime);
-  return { limits, runtime, wallClock, onEvent, nextTurn, supervisor, stuck: new StuckCalls(runtime) };
+  const stuck = new StuckCalls(runtime);
+  const validations = supervisor && new Validations(supervisor, stuck);
+  return { limits, runtime, wallClock, onEvent, nextTurn, supervisor, validations, stuck };
 }
 
 function printError(event: AppEvent): void {

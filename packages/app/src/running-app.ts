@@ -10,7 +10,7 @@ import type { App, AppFunction, User } from "./definition.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
 import { AloneRunner } from "./execution/alone.ts";
-import { type AppStore, type Call, failureReply, runValidator, UNAVAILABLE } from "./execution/call.ts";
+import { type AppStore, type Call, failureReply, UNAVAILABLE } from "./execution/call.ts";
 import { Confirmations } from "./execution/confirmations.ts";
 import { MutationQueue } from "./execution/mutation-queue.ts";
 import { OutcomeRoutes } from "./execution/outcome-routes.ts";
@@ -208,10 +208,8 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     const validate = () => validArguments(name, definition, text, this.#environment);
     try {
       const user = caller.kind === "user" ? caller.user : undefined;
-      const args =
-        definition.args === undefined
-          ? validate()
-          : runValidator({ name, user, id }, validate, this.#environment);
+      const validations = definition.args && this.#environment.validations;
+      const args = validations === undefined ? validate() : validations.run({ name, user, id }, validate);
       if (!(args instanceof Promise)) return firstThen(args, validate);
       return args.then((valid) => firstThen(valid, validate), unlessInvalid);
     } catch (error) {

@@ -32,6 +32,7 @@ test("the source files that one row update passes through", () => {
       "isolation/growing-list.ts",
       "isolation/timestamp.ts",
       "key.ts",
+      "row-codec/own-row-type.ts",
       "transaction/options.ts",
     ],
   });

@@ -70,19 +70,6 @@ async function execute(call: Call, tx: GuardedTransaction, environment: Environm
   }
 }
 
-/** Runs a validator outside a body. @throws StuckError; the error of `validate` */
-export function runValidator(
-  call: CallIdentity,
-  validate: () => MaybePromise<unknown>,
-  { stuck, supervisor }: Environment,
-): MaybePromise<unknown> {
-  if (supervisor === undefined) return validate();
-  if (stuck.has(call)) return Promise.reject(new StuckError(call.name));
-  return supervised(supervisor, "nextTurn", call.name, validate, (milliseconds) =>
-    stuck.add(call, milliseconds),
-  );
-}
-
 /** AP-9: the reply to a call that has failed. Only an `AppError` and a timeout say why. */
 export function failureReply(
   { name, onFailure }: Pick<Call, "name" | "onFailure">,

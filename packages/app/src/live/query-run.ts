@@ -6,7 +6,7 @@ import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
 import { type Caller, checkAccess, validArguments } from "../admission.ts";
 import { CallError } from "../errors.ts";
-import { type Call, failureReply, isOutage, runBody, runValidator, UNAVAILABLE } from "../execution/call.ts";
+import { type Call, failureReply, isOutage, runBody, UNAVAILABLE } from "../execution/call.ts";
 import { StuckError } from "../execution/stuck-calls.ts";
 import { isolate } from "../execution/supervisor.ts";
 import { errorReply } from "../reply.ts";
@@ -118,7 +118,11 @@ export class QueryRun {
       id: args,
       takeArguments: () => validArguments(name, definition, args || undefined, environment),
     }));
-    for (const call of calls) await runValidator(call, call.takeArguments, environment);
+    await Promise.all(
+      calls.map(
+        async (call) => environment.validations?.run(call, call.takeArguments) ?? call.takeArguments(),
+      ),
+    );
     return calls;
   }
 
