@@ -53,6 +53,8 @@ export class OpenCall {
   lastAttempt = 0;
   /** How many nodes have lacked the function. */
   unknownCount = 0;
+  /** How many of its tokens have been refused. */
+  refusedCount = 0;
   lastReply: string | undefined = undefined;
   doubt: Doubt | undefined = undefined;
   hasOverlapped = false;

@@ -20,6 +20,8 @@ export interface ResenderOptions {
 const ATTEMPT_MS = 12_000;
 export const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
 const NOT_SENT = refusal("KHONSU_TIMEOUT", "The call could not be sent within its timeout");
+/** A token function that makes a new token each time must not hide that all of them are refused. */
+const RENEWALS_MAX = 2;
 const PAUSE_MIN_MS = 20;
 const PAUSE_MAX_MS = 1000;
 
@@ -198,7 +200,7 @@ export class Resender {
         call.clockOffsetMs = undefined;
         return true;
       case "KHONSU_UNAUTHENTICATED":
-        if (this.#tokens?.mayRenew(call.token) !== true) return false;
+        if (++call.refusedCount > RENEWALS_MAX || this.#tokens?.mayRenew(call.token) !== true) return false;
         this.#fetchToken(call, reply);
         return true;
       default:

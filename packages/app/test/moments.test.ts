@@ -7,8 +7,8 @@ import { app } from "../src/index.ts";
 import { LocalChannel } from "../src/live/local-channel.ts";
 import { PageList } from "../src/live/page-list.ts";
 import type { Watch } from "../src/live/watch.ts";
-import { Account } from "./bank.ts";
-import { STORES, start, type TestStore } from "./stores.ts";
+import { Account, add, type Body, bank } from "./bank.ts";
+import { embedded, STORES, start, type TestStore } from "./stores.ts";
 
 const BANKS = ["north/accounts", "south/accounts", "east/accounts", "west/accounts"];
 const page = z.object({ after: z.string().optional(), until: z.string().optional(), limit: z.int() });
@@ -109,4 +109,25 @@ describe.each(STORES)("on %s", (_, openStore) => {
     for (let pages = 1; pages <= 6; pages++, list.loadMore()) await subject.runtime.elapse(500);
     expect([shownRows, sentRows]).toEqual([12, 12]);
   });
+});
+
+test("a reply waits for a slow first result, also if a round is waiting for its mutation", async () => {
+  await using subject = await embedded();
+  const { runtime } = subject;
+  const slowRead: Body = async ({ tables }) => {
+    const balance = (await tables.accounts.get("ann"))?.balance ?? 0;
+    return (await runtime.sleep(100)) ?? balance;
+  };
+  const slowAdd: Body = async (context) => (await runtime.sleep(20)) ?? add(context, "ann", 1);
+  const ann = (
+    await start(
+      bank(() => 0, slowRead, slowAdd),
+      subject,
+    )
+  ).running.as({ id: "ann" });
+  const seen: unknown[] = [];
+  ann.inspect.subscribe(0, () => {});
+  ann.inspect.subscribe(1, ({ data }) => seen.push(data));
+  await runtime.settle(ann.perform(2));
+  expect(seen).toEqual([1]);
 });

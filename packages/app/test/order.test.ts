@@ -1,7 +1,11 @@
 /** AP-23: the mutations of one client on one route are applied in the order of their calls. */
+
+import { KhonsuError } from "@khonsu/core";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { type AppLimits, app } from "../src/index.ts";
+import { type AppLimits, type AppStore, app } from "../src/index.ts";
+import { ClientOrder, OUT_OF_ORDER, UNAVAILABLE } from "../src/internal.ts";
+import { ReceivedPositions } from "../src/order/received-positions.ts";
 import { Account, add, type Body, bank, type Context } from "./bank.ts";
 import { cluster, embedded, resultsOf, STORES, start, type TestStore } from "./stores.ts";
 
@@ -96,4 +100,47 @@ test("a call keeps its position for as long as its reads wait for the cluster", 
   };
   const { results, durations } = await perform(subject, [interrupted, count], { timeoutMs: 60_000 });
   expect([results, durations[0]! > 2500]).toEqual([[1, 2], true]);
+});
+
+test("AP-24 all successors of a call that may be sent again are refused, and the order then resumes", async () => {
+  await using subject = await embedded();
+  const { runtime } = subject;
+  let isDown = false;
+  const transact: AppStore["transact"] = async (body, options) => {
+    if (!isDown) return subject.store.transact(body, options);
+    await runtime.sleep(10);
+    throw new KhonsuError("KHONSU_UNAVAILABLE", "No leader");
+  };
+  const { running } = await start(bank(count), {
+    runtime,
+    store: { transact, live: (body) => subject.store.live(body) },
+  });
+  const order = new ClientOrder(runtime, { isResent: true });
+  const send = async () => {
+    const position = order.add("accounts");
+    const reply = await running.serve(
+      { name: "perform", args: "0", caller: { kind: "anonymous" } },
+      position,
+    );
+    order.end("accounts", position, reply);
+    return reply;
+  };
+  isDown = true;
+  const first = send();
+  await runtime.elapse(5);
+  isDown = false;
+  const replies = await runtime.settle(Promise.all([first, send(), send(), send()]));
+  expect([replies, order.isSuspended]).toEqual([[UNAVAILABLE, ...Array(3).fill(OUT_OF_ORDER)], true]);
+  await runtime.settle(new Promise<void>((resolve) => order.resume(resolve)));
+  expect(await runtime.settle(send())).toBe('{"result":1}');
+});
+
+test("a leader remembers the position of a forwarded call until that has ended", async () => {
+  await using subject = await embedded();
+  const positions = new ReceivedPositions(subject.runtime);
+  positions.add("waits", undefined)!.release();
+  positions.add("ended", undefined)!.end('{"result":1}', true);
+  for (const id of ["a", "b", "c"])
+    await subject.runtime.elapse(6000).then(() => positions.add(id, undefined));
+  expect(["waits", "ended"].map((id) => positions.add("next", id) !== undefined)).toEqual([true, false]);
 });

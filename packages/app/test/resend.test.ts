@@ -115,3 +115,14 @@ test("a listener finds out which calls its results include", async () => {
   sockets[1]!.respond("watch", "value", DONE);
   expect([seen[0], seen[1]!.split(" ").slice(1)]).toEqual(["shown unknown absent", ["unknown", "unknown"]]);
 });
+
+test("a call whose fresh tokens are refused too ends with that error", async () => {
+  let serial = 0;
+  const { client, runtime, sockets } = fakeNodes(() => tokenOf("ann", serial++));
+  const ending = endOf(client.call("a", undefined));
+  for (const _ of [1, 2, 3]) {
+    await runtime.elapse(10);
+    sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAUTHENTICATED", ""));
+  }
+  expect([await runtime.settle(ending), serial]).toEqual(["KHONSU_UNAUTHENTICATED", 3]);
+});

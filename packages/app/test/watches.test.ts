@@ -1,6 +1,7 @@
 /** AP-19, AP-21, AP-22: a client's subscriptions, against nodes that the test plays. */
 import { expect, test } from "vitest";
 import type { TokenSource } from "../src/client.ts";
+import { OTHER_USER } from "../src/connection/protocol.ts";
 import { watchParts } from "../src/live/query-state.ts";
 import { refusal } from "../src/reply.ts";
 import { fakeNodes, tokenOf } from "./fake-node.ts";
@@ -168,4 +169,12 @@ test("after a reconnection, new results wait until all subscriptions have one", 
   expect(seen).toEqual([0, "disconnected"]);
   sockets[1]!.say('value 2 {"result":1}');
   expect(seen).toEqual([0, "disconnected", 1]);
+});
+
+test("a subscription that a call of another user has ended continues with its former token", async () => {
+  const { runtime, seen, sockets } = await open(() => tokenOf("ann", 1));
+  sockets[0]!.respond("watch", "end", OTHER_USER);
+  await runtime.elapse(5000);
+  sockets[0]!.respond("watch", "value", '{"result":1}');
+  expect(seen).toEqual([0, "error", 1]);
 });

@@ -147,13 +147,15 @@ export class ClientWatches implements LinkWatcher {
   #recover(watch: Watch, reply: string): void {
     const code = errorCodeOf(reply);
     if (code === "KHONSU_UNAVAILABLE") this.onClose();
-    else if (code === "KHONSU_UNAUTHENTICATED") void this.#renewOrSuspend(watch, reply);
+    else if (code === "KHONSU_UNAUTHENTICATED" && reply !== OTHER_USER)
+      void this.#renewOrSuspend(watch, reply);
     else if (code === "KHONSU_OVERLOADED" || code === "KHONSU_TIMEOUT") {
       this.#retryLater();
       this.#show(watch, reply);
     } else {
       // Another version of the app may have the function, or accept what an earlier one has accepted.
-      if (code === "KHONSU_FUNCTION_UNKNOWN" || watch.subject !== undefined) watch.needs = "tick";
+      if (code === "KHONSU_FUNCTION_UNKNOWN" || reply === OTHER_USER || watch.subject !== undefined)
+        watch.needs = "tick";
       else this.#remove(watch);
       this.#show(watch, reply);
     }

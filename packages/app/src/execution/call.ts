@@ -42,9 +42,9 @@ export function runBody(call: Call, tx: GuardedTransaction, environment: Environ
   const { stuck, supervisor } = environment;
   if (stuck.has(call)) return Promise.reject(new StuckError(call.name));
   if (supervisor === undefined) return execute(call, tx, environment);
-  const onStuck = (milliseconds: number) => {
+  const onStuck = (milliseconds: number, isCertain: boolean) => {
     tx.guardOperations?.(undefined);
-    return stuck.add(call, milliseconds);
+    return stuck.add(call, milliseconds, isCertain);
   };
   return supervised(supervisor, "now", call.name, () => execute(call, tx, environment), onStuck);
 }

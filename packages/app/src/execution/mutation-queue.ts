@@ -149,12 +149,14 @@ export class MutationQueue {
       count++;
       const { position } = call;
       const isTaken = position === undefined || position.mayJoin(batch) || this.#isClosed;
-      if (isTaken) batch.push(call);
-      else if (position.previous!.isLost) this.#reply(call, OUT_OF_ORDER);
-      else {
-        if (position.previous!.includedIn !== blocked) void position.previous!.changed().then(this.#wake);
-        blocked.push(call);
+      if (!isTaken && position.previous!.isLost) {
+        // Its own position is lost a little later, which wakes its successor.
+        this.#reply(call, OUT_OF_ORDER);
+        continue;
       }
+      if (!isTaken && position.previous!.includedIn !== blocked)
+        void position.previous!.changed().then(this.#wake);
+      (isTaken ? batch : blocked).push(call);
       if (position !== undefined) position.includedIn = isTaken ? batch : blocked;
     }
     this.#waiting = blocked.concat(this.#waiting.slice(count));

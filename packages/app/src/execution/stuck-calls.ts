@@ -13,8 +13,14 @@ export interface CallIdentity {
   readonly id: string | undefined;
 }
 
-/** A call is forgotten this many milliseconds after its last attempt. */
-const REMEMBERED_MS = 60_000;
+/** The data that a subscription was stuck on may be repaired, so it may run again after a growing pause. */
+const PAUSE_MIN_MS = 60_000;
+const PAUSE_MAX_MS = 3_600_000;
+
+interface Pause {
+  readonly milliseconds: number;
+  readonly endsAt: number;
+}
 
 export class StuckError extends CallError {
   constructor(name: string) {
@@ -27,8 +33,7 @@ export class StuckCalls {
   lostMs = 0;
   readonly #runtime: Runtime;
   readonly #calls = new WeakSet<CallIdentity>();
-  /** The time of the last attempt, oldest first. */
-  readonly #attempts = new Map<string, number>();
+  readonly #pauses = new Map<string, Pause>();
   #isUsed = false;
 
   constructor(runtime: Runtime) {
@@ -40,18 +45,24 @@ export class StuckCalls {
     this.#isUsed = true;
     this.lostMs += milliseconds;
     this.#calls.add(call);
-    if (isCertain && call.id !== undefined) this.#attempts.set(keyOf(call), this.#runtime.now());
+    if (isCertain && call.id !== undefined) this.#pause(keyOf(call));
     return new StuckError(call.name);
   }
 
   has(call: CallIdentity): boolean {
     if (!this.#isUsed) return false;
-    for (const [key, at] of this.#attempts) {
-      if (this.#runtime.now() - at < REMEMBERED_MS) break;
-      this.#attempts.delete(key);
-    }
-    if (this.#attempts.size > 0 && this.#attempts.delete(keyOf(call))) this.add(call, 0);
-    return this.#calls.has(call);
+    if (this.#calls.has(call)) return true;
+    if (this.#pauses.size === 0) return false;
+    const now = this.#runtime.now();
+    for (const [key, { endsAt, milliseconds }] of this.#pauses)
+      if (now > endsAt + milliseconds) this.#pauses.delete(key);
+    return now < (this.#pauses.get(keyOf(call))?.endsAt ?? now);
+  }
+
+  #pause(key: string): void {
+    const last = this.#pauses.get(key)?.milliseconds;
+    const milliseconds = last === undefined ? PAUSE_MIN_MS : Math.min(2 * last, PAUSE_MAX_MS);
+    this.#pauses.set(key, { milliseconds, endsAt: this.#runtime.now() + milliseconds });
   }
 }
 

@@ -9,8 +9,11 @@ import type { NextTurn } from "../next-turn.ts";
 export interface AppCode {
   /** Of the function. */
   readonly name: string;
-  /** The code has been ended after it has kept the thread for so long, and its promises will never settle. */
-  onStuck(milliseconds: number): void;
+  /**
+   * The code has been ended after it has kept the thread for so long, and its promises will never settle.
+   * @param isCertain false if other code that was running may have been the stuck one
+   */
+  onStuck(milliseconds: number, isCertain: boolean): void;
 }
 
 export interface Supervisor {
@@ -39,7 +42,7 @@ export function supervised<T>(
   when: "now" | "nextTurn",
   name: string,
   run: () => T | PromiseLike<T>,
-  onStuck: (milliseconds: number) => Error,
+  onStuck: (milliseconds: number, isCertain: boolean) => Error,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     const fail = (error: unknown): void => {
@@ -50,7 +53,7 @@ export function supervised<T>(
       supervisor.leave(code);
       resolve(result);
     };
-    const code: AppCode = { name, onStuck: (milliseconds) => fail(onStuck(milliseconds)) };
+    const code: AppCode = { name, onStuck: (...how) => fail(onStuck(...how)) };
     const begin = (): void => {
       try {
         const running = supervisor.enter(code, run);

@@ -79,8 +79,8 @@ export class ClientSubscriptions<K> {
     this.#isInRound = true;
     this.#endPause();
     await this.#sink.ready();
-    if (mutations.areWaiting) await this.#firstRuns();
     await mutations.hold();
+    if (mutations.areWaiting) await this.#firstRuns();
     this.#isUrgent = false;
     this.#lastRoundAt = this.#runtime.now();
     const started = [...this.values()].filter(({ result }) => result !== undefined);

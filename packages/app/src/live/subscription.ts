@@ -85,13 +85,15 @@ export class Subscription {
   send(result: QueryResult | "waits"): void {
     if (this.#run === undefined) return;
     const sent = this.#sent;
-    const replies = result === "waits" ? (sent ?? this.#target.request.parts.map(() => "")) : result.replies;
+    const replies =
+      result === "waits" ? this.#target.request.parts.map((_, i) => sent?.[i] ?? "") : result.replies;
     const changed = replies.map((reply, i) => (reply === sent?.[i] ? "" : reply));
     const last = (sent?.length ?? 0) - 1;
     if (this.#listener.takesAbbreviations && last >= 0 && last < replies.length - 1 && changed[last] !== "")
       changed[last] = abbreviated(replies[last]!, sent![last]!);
     this.#sent = replies;
-    if (sent === undefined || changed.some((reply) => reply !== "")) this.#listener.onReplies(changed);
+    if (sent?.length !== replies.length || changed.some((reply) => reply !== ""))
+      this.#listener.onReplies(changed);
   }
 
   end(reply: string): void {

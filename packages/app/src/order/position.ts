@@ -11,6 +11,8 @@ export class Position {
   includedIn: object | undefined = undefined;
   /** Its name in the requests to other nodes. */
   id: string | undefined = undefined;
+  /** Whether the call has had its reply. It may have released its position long before. */
+  isEnded = false;
   /** "lost": the client may send the call again, so its successors must not run. */
   #state: "held" | "released" | "lost" = "held";
   #previous: Position | undefined;
@@ -68,6 +70,7 @@ export class Position {
   /** @param isResent whether the caller sends a call again after a temporary failure */
   end(reply: string, isResent: boolean): void {
     const code = errorCodeOf(reply);
+    this.isEnded = true;
     if (isResent && mayBeResent(code)) this.#settle("lost");
     else if (isRefusal(code)) this.#skip();
     else this.release();

@@ -39,7 +39,8 @@ export class ReceivedPositions {
     const now = this.#runtime.now();
     if (now - this.#sweptAt < KEPT_MS) return;
     this.#sweptAt = now;
-    for (const [id, position] of this.#older) if (position.isHeld) this.#recent.set(id, position);
+    for (const [id, position] of this.#older)
+      if (position.isHeld || !position.isEnded) this.#recent.set(id, position);
     this.#older = this.#recent;
     this.#recent = new Map();
   }

@@ -114,7 +114,7 @@ export class Watchdog {
     // A tick outlives the termination, and runs before any timer can mistake the call for one that waits.
     process.nextTick(() => {
       this.#options.log.error({ function: names || undefined, ...fields }, "stuck code of the app was ended");
-      for (const code of suspects) code.onStuck(fields.milliseconds / suspects.length);
+      for (const code of suspects) code.onStuck(fields.milliseconds / suspects.length, suspects.length === 1);
     });
   }
 }
