@@ -206,15 +206,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
       throw new CallError("KHONSU_INVALID_OPTION", `Cannot call ${name}: the id must be ${form}`);
     }
     const validate = () => validArguments(name, definition, text, this.#environment);
-    try {
-      const user = caller.kind === "user" ? caller.user : undefined;
-      const validations = definition.args && this.#environment.validations;
-      const args = validations === undefined ? validate() : validations.run({ name, user, id }, validate);
-      if (!(args instanceof Promise)) return firstThen(args, validate);
-      return args.then((valid) => firstThen(valid, validate), unlessInvalid);
-    } catch (error) {
-      return unlessInvalid(error);
-    }
+    const validations = definition.args && this.#environment.validations;
+    if (validations === undefined) return validateFirst(validate);
+    const call = { name, user: caller.kind === "user" ? caller.user : undefined, id };
+    return validations.run(call, () => validateFirst(validate), unlessInvalid);
   }
 
   #run(
@@ -290,6 +285,17 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
 
   #apiOf(caller: Caller): Api<A> {
     return apiOf(new LocalChannel(this, caller));
+  }
+}
+
+/** @throws CallError `KHONSU_INVALID_ARGUMENTS` */
+function validateFirst(validate: () => MaybePromise<unknown>): MaybePromise<Call["takeArguments"]> {
+  try {
+    const args = validate();
+    if (!(args instanceof Promise)) return firstThen(args, validate);
+    return args.then((valid) => firstThen(valid, validate), unlessInvalid);
+  } catch (error) {
+    return unlessInvalid(error);
   }
 }
 

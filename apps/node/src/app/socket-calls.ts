@@ -95,14 +95,14 @@ export class SocketCalls {
     const order = this.#order;
     const route = order === undefined ? "" : routeFor(definition.route, request.args);
     const position = order?.add(route);
-    const start = async (): Promise<string | undefined> => {
-      const reply = await this.#options.call(request, position);
-      order?.end(route, position!, reply);
-      if (order === undefined || !mayBeResent(errorCodeOf(reply))) return reply;
-      // AP-24: the client resumes only after this reply, so it does not wait for subscriptions.
-      finish(reply);
-      return undefined;
-    };
+    const start = (onEnd: (reply: string | undefined) => void): void =>
+      void this.#options.call(request, position).then((reply) => {
+        order?.end(route, position!, reply);
+        // AP-24: the client resumes only after such a reply, so it does not wait for subscriptions.
+        const isUrgent = order !== undefined && mayBeResent(errorCodeOf(reply));
+        if (isUrgent) finish(reply);
+        onEnd(isUrgent ? undefined : reply);
+      });
     const onOverlap = () => order && this.#send(`overlap ${number}`);
     this.#mutations.add({ start, onReply: finish, onOverlap });
   }

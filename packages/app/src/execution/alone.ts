@@ -5,6 +5,7 @@ import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { holdPosition } from "../order/hold-position.ts";
 import { refusal } from "../reply.ts";
+import { runBody } from "./body-run.ts";
 import {
   type AppStore,
   type Call,
@@ -13,7 +14,6 @@ import {
   IN_DOUBT,
   isInDoubt,
   isOutage,
-  runBody,
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";

@@ -5,7 +5,8 @@
  */
 import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import type { Environment } from "../options.ts";
-import { type Call, runBody } from "./call.ts";
+import { type BodyListener, BodyRun } from "./body-run.ts";
+import type { Call } from "./call.ts";
 import { StuckError } from "./stuck-calls.ts";
 
 export type CallEnd =
@@ -24,7 +25,7 @@ const REVOKED = new KhonsuError(
   "Cannot use the transaction: this run of the function has ended; do not catch this error",
 );
 
-export class CallScope {
+export class CallScope implements BodyListener {
   /** An estimate of the size of the rows that the call has written. */
   writtenBytes = 0;
   readonly environment: Environment;
@@ -32,6 +33,7 @@ export class CallScope {
   guard: (() => void) | undefined = undefined;
   /** Undefined while the body may use its handles. */
   #end: CallEnd | undefined = undefined;
+  #call: Call | undefined = undefined;
   #isFinished = false;
   #pendingCount = 0;
   #hasFailedWrite = false;
@@ -47,17 +49,21 @@ export class CallScope {
   run(call: Call, handle: TransactionContext): Promise<CallEnd> {
     return new Promise((resolve) => {
       this.#resolve = resolve;
+      this.#call = call;
       this.#checkSoon();
-      runBody(call, handle, this.environment).then(
-        (reply) => this.#endWith({ kind: "returned", reply }),
-        (error) => {
-          if (error instanceof StuckError && this.environment.stuck.has(call))
-            this.#finish({ kind: "stuck" });
-          // `transact` would run the body again after such an error, which it does if the call runs alone.
-          else this.#endWith(isKhonsuError(error) && error.retryable ? EVICTED : { kind: "threw", error });
-        },
-      );
+      new BodyRun(call, handle, this.environment, this).start();
     });
+  }
+
+  onReturned(reply: string): void {
+    this.#endWith({ kind: "returned", reply });
+  }
+
+  onThrown(error: unknown): void {
+    if (error instanceof StuckError && this.environment.stuck.has(this.#call!))
+      this.#finish({ kind: "stuck" });
+    // `transact` would run the body again after such an error, which it does if the call runs alone.
+    else this.#endWith(isKhonsuError(error) && error.retryable ? EVICTED : { kind: "threw", error });
   }
 
   /** @throws KhonsuError `KHONSU_TRANSACTION_CLOSED` once the call has ended */

@@ -32,39 +32,7 @@ export function isolate(supervisor: Supervisor | undefined): Promise<void> | und
   return supervisor && new Promise(supervisor.nextTurn);
 }
 
-/**
- * @param when "now" is for a caller that has awaited `isolate`. It has to await the result directly, since
- * the   job by which a returned promise is adopted would be dropped too.
- * @param onStuck returns the error to reject with
- */
-export function supervised<T>(
-  supervisor: Supervisor,
-  when: "now" | "nextTurn",
-  name: string,
-  run: () => T | PromiseLike<T>,
-  onStuck: (milliseconds: number, isCertain: boolean) => Error,
-): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: unknown): void => {
-      supervisor.leave(code);
-      reject(error);
-    };
-    const succeed = (result: T): void => {
-      supervisor.leave(code);
-      resolve(result);
-    };
-    const code: AppCode = { name, onStuck: (...how) => fail(onStuck(...how)) };
-    const begin = (): void => {
-      try {
-        const running = supervisor.enter(code, run);
-        if (running instanceof Promise) running.then(succeed, fail);
-        else succeed(running as T);
-      } catch (error) {
-        fail(error);
-      }
-    };
-    // Ending the code also ends all functions on its stack, so it begins in a promise job of its own.
-    if (when === "now") void RESOLVED.then(begin);
-    else supervisor.nextTurn(() => void RESOLVED.then(begin));
-  });
+/** Code can be ended only within a promise job, and all functions on its stack end with it. */
+export function inOwnJob(run: () => void): void {
+  void RESOLVED.then(run);
 }

@@ -5,11 +5,12 @@
  */
 import type { MaybePromise } from "@khonsu/core";
 import { type CallIdentity, type StuckCalls, StuckError } from "./stuck-calls.ts";
-import type { Supervisor } from "./supervisor.ts";
+import { inOwnJob, type Supervisor } from "./supervisor.ts";
 
 interface Validation {
   readonly call: CallIdentity;
   readonly validate: () => MaybePromise<unknown>;
+  readonly onStuck: (error: StuckError) => unknown;
   readonly resolve: (args: unknown) => void;
   readonly reject: (error: unknown) => void;
   /** The arguments, or the error. */
@@ -27,17 +28,19 @@ export class Validations {
     this.#stuck = stuck;
   }
 
-  /** Rejects with a `StuckError`, or the error of `validate`. */
-  run(call: CallIdentity, validate: () => MaybePromise<unknown>): Promise<unknown> {
-    return new Promise((resolve, reject) =>
-      this.#add({ call, validate, resolve, reject, outcome: undefined, hasFailed: false }),
-    );
+  /**
+   * Rejects with the error of `validate`.
+   * @param onStuck gives the result if the validator has to be ended, or was in an earlier attempt
+   */
+  run<T>(call: CallIdentity, validate: () => MaybePromise<T>, onStuck: (error: StuckError) => T): Promise<T> {
+    return new Promise<unknown>((resolve, reject) =>
+      this.#add({ call, validate, onStuck, resolve, reject, outcome: undefined, hasFailed: false }),
+    ) as Promise<T>;
   }
 
   #add(validation: Validation): void {
     if (this.#waiting.push(validation) > 1) return;
-    // Code can be ended only within a promise job.
-    this.#supervisor.nextTurn(() => void Promise.resolve().then(() => this.#runAll()));
+    this.#supervisor.nextTurn(() => inOwnJob(() => this.#runAll()));
   }
 
   #runAll(): void {
@@ -51,7 +54,8 @@ export class Validations {
         const [stuck, ...rest] = all.splice(index);
         this.#supervisor.leave(code);
         all.forEach(settle);
-        stuck!.reject(this.#stuck.add(stuck!.call, milliseconds));
+        const error = this.#stuck.add(stuck!.call, milliseconds);
+        stuck!.resolve(Promise.resolve(error).then(stuck!.onStuck));
         for (const validation of rest) this.#add(validation);
       },
     };
@@ -68,8 +72,8 @@ export class Validations {
 
   #validate(validation: Validation): void {
     try {
-      if (this.#stuck.has(validation.call)) throw new StuckError(validation.call.name);
-      validation.outcome = validation.validate();
+      const { call, onStuck, validate } = validation;
+      validation.outcome = this.#stuck.has(call) ? onStuck(new StuckError(call.name)) : validate();
     } catch (error) {
       validation.outcome = error;
       validation.hasFailed = true;

@@ -7,8 +7,11 @@ import type { Runtime } from "@khonsu/core";
 import { CATCH_UP_MS } from "./catch-up-time.ts";
 
 export interface MutationListener {
-  /** Begins the mutation. Must not reject. @returns its reply, or undefined if that has been sent already */
-  start(): Promise<string | undefined>;
+  /**
+   * Begins the mutation.
+   * @param onEnd gets the reply, or undefined if that has been sent already
+   */
+  start(onEnd: (reply: string | undefined) => void): void;
   onReply(reply: string): void;
   /** Until its reply, results may or may not include the mutation. */
   onOverlap(): void;
@@ -16,6 +19,12 @@ export interface MutationListener {
 
 /** Queries wait for mutations, and mutations then for queries, for at most this many milliseconds each. */
 const PHASE_MS = 250;
+
+/** The client's subscriptions. */
+export interface Rounds {
+  readonly isEmpty: boolean;
+  onReplyWaits(): void;
+}
 
 interface Mutation {
   readonly listener: MutationListener;
@@ -25,7 +34,7 @@ interface Mutation {
 
 export class ClientMutations {
   readonly #runtime: Runtime;
-  readonly #onEnded: () => void;
+  readonly #rounds: Rounds;
   readonly #running = new Set<Mutation>();
   /** Their replies wait for results. */
   #ended: Mutation[] = [];
@@ -39,10 +48,9 @@ export class ClientMutations {
   #cancelHold: (() => void) | undefined = undefined;
   #cancelReplies: (() => void) | undefined = undefined;
 
-  /** @param onEnded called when a reply begins to wait */
-  constructor(runtime: Runtime, onEnded: () => void) {
+  constructor(runtime: Runtime, rounds: Rounds) {
     this.#runtime = runtime;
-    this.#onEnded = onEnded;
+    this.#rounds = rounds;
   }
 
   /** Whether a reply waits for results that no run in progress will give. */
@@ -100,17 +108,20 @@ export class ClientMutations {
     const mutation: Mutation = { listener, reply: undefined, hasOverlapped: false };
     this.#running.add(mutation);
     this.#awaitedCount++;
-    void listener.start().then((reply) => this.#end(mutation, reply));
+    listener.start((reply) => this.#end(mutation, reply));
   }
 
   #end(mutation: Mutation, reply: string | undefined): void {
     this.#running.delete(mutation);
     if (!mutation.hasOverlapped && --this.#awaitedCount === 0) this.#onIdle?.();
     if (reply === undefined) return;
-    mutation.reply = reply;
-    this.#ended.push(mutation);
-    this.#onEnded();
-    if (this.#ended.length > 0) this.#limitWait();
+    if (this.#rounds.isEmpty && this.#ended.length === 0) mutation.listener.onReply(reply);
+    else {
+      mutation.reply = reply;
+      this.#ended.push(mutation);
+      this.#limitWait();
+      this.#rounds.onReplyWaits();
+    }
   }
 
   #limitWait(): void {

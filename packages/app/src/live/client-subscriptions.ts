@@ -4,7 +4,7 @@
  */
 import type { Runtime } from "@khonsu/core";
 import { withinCatchUpTime } from "./catch-up-time.ts";
-import { ClientMutations } from "./client-mutations.ts";
+import { ClientMutations, type Rounds } from "./client-mutations.ts";
 import { findMoment, RERUN_MS } from "./one-moment.ts";
 import { Subscription, type SubscriptionTarget } from "./subscription.ts";
 import type { WatchListener } from "./watch.ts";
@@ -17,7 +17,7 @@ export interface RoundSink {
   together(send: () => void): void;
 }
 
-export class ClientSubscriptions<K> {
+export class ClientSubscriptions<K> implements Rounds {
   readonly mutations: ClientMutations;
   readonly #runtime: Runtime;
   readonly #sink: RoundSink;
@@ -31,7 +31,7 @@ export class ClientSubscriptions<K> {
   constructor(runtime: Runtime, sink: RoundSink) {
     this.#runtime = runtime;
     this.#sink = sink;
-    this.mutations = new ClientMutations(runtime, () => this.#onEvent(false));
+    this.mutations = new ClientMutations(runtime, this);
   }
 
   get isEmpty(): boolean {
@@ -55,6 +55,10 @@ export class ClientSubscriptions<K> {
     this.#all.get(key)?.stop();
     this.#all.delete(key);
     if (this.isEmpty) this.#endPause();
+  }
+
+  onReplyWaits(): void {
+    this.#onEvent(false);
   }
 
   #onEvent(isUrgent: boolean): void {

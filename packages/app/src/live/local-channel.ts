@@ -97,7 +97,7 @@ export class LocalChannel implements Channel {
       const onOverlap = (): void => {
         if (call.effects === "absent") call.effects = "unknown";
       };
-      this.#subscriptions.mutations.add({ start, onReply, onOverlap });
+      this.#subscriptions.mutations.add({ start: (onEnd) => void start().then(onEnd), onReply, onOverlap });
     });
     // A list of pages shows the results only once it has split the pages that have grown too large.
     return extensionCount === this.#extensionCount ? reply : this.#mutate(call, async () => reply);

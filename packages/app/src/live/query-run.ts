@@ -6,7 +6,8 @@ import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
 import { type Caller, checkAccess, validArguments } from "../admission.ts";
 import { CallError } from "../errors.ts";
-import { type Call, failureReply, isOutage, runBody, UNAVAILABLE } from "../execution/call.ts";
+import { runBody } from "../execution/body-run.ts";
+import { type Call, failureReply, isOutage, UNAVAILABLE } from "../execution/call.ts";
 import { StuckError } from "../execution/stuck-calls.ts";
 import { isolate } from "../execution/supervisor.ts";
 import { errorReply } from "../reply.ts";
@@ -120,7 +121,8 @@ export class QueryRun {
     }));
     await Promise.all(
       calls.map(
-        async (call) => environment.validations?.run(call, call.takeArguments) ?? call.takeArguments(),
+        async (call) =>
+          environment.validations?.run(call, call.takeArguments, rethrow) ?? call.takeArguments(),
       ),
     );
     return calls;
@@ -158,4 +160,8 @@ export class QueryRun {
       return failureReply(call, error, environment);
     });
   }
+}
+
+function rethrow(error: unknown): never {
+  throw error;
 }

@@ -1,0 +1,92 @@
+/** One run of a call's body, under its deadline and the node's supervisor. */
+import type { TransactionContext } from "@khonsu/core";
+import type { TransactionHandle } from "@khonsu/core/transactions";
+import { tablesIn } from "../definition.ts";
+import type { Environment } from "../options.ts";
+import { resultReply } from "../reply.ts";
+import { type Call, withinLimit } from "./call.ts";
+import { Deadline } from "./deadline.ts";
+import { StuckError } from "./stuck-calls.ts";
+import { type AppCode, inOwnJob } from "./supervisor.ts";
+
+/** The stores of this release have the further member. */
+type GuardedTransaction = TransactionContext & Partial<Pick<TransactionHandle, "guardOperations">>;
+
+/** One of the two is called, possibly at once. Promises in their place would slow down a batch. */
+export interface BodyListener {
+  onReturned(reply: string): void;
+  onThrown(error: unknown): void;
+}
+
+/** Call it after `isolate`, and await the result directly. Resolves with the reply. */
+export function runBody(call: Call, tx: GuardedTransaction, environment: Environment): Promise<string> {
+  return new Promise((onReturned, onThrown) =>
+    new BodyRun(call, tx, environment, { onReturned, onThrown }).start(),
+  );
+}
+
+export class BodyRun implements AppCode {
+  readonly name: string;
+  readonly #call: Call;
+  readonly #tx: GuardedTransaction;
+  readonly #environment: Environment;
+  readonly #listener: BodyListener;
+  #isEnded = false;
+
+  constructor(call: Call, tx: GuardedTransaction, environment: Environment, listener: BodyListener) {
+    this.name = call.name;
+    this.#call = call;
+    this.#tx = tx;
+    this.#environment = environment;
+    this.#listener = listener;
+  }
+
+  /** Call it after `isolate`. */
+  start(): void {
+    const { stuck, supervisor } = this.#environment;
+    if (stuck.has(this.#call)) this.#listener.onThrown(new StuckError(this.name));
+    else if (supervisor === undefined) void this.#execute();
+    else inOwnJob(() => void supervisor.enter(this, () => this.#execute()));
+  }
+
+  onStuck(milliseconds: number, isCertain: boolean): void {
+    const error = this.#environment.stuck.add(this.#call, milliseconds, isCertain);
+    if (this.#end()) this.#listener.onThrown(error);
+  }
+
+  /** Encodes the result inside the transaction, so that a result which cannot be sent rolls the call back. */
+  async #execute(): Promise<void> {
+    const [call, tx, environment] = [this.#call, this.#tx, this.#environment];
+    const startedAt = environment.runtime.now();
+    const deadline = new Deadline(call, startedAt, environment);
+    let reply: string | undefined;
+    let error: unknown;
+    tx.guardOperations?.(deadline.check);
+    try {
+      const taken = call.takeArguments();
+      const args = taken instanceof Promise ? await taken : taken;
+      const result = await call.definition.run(
+        { tables: tablesIn(tx, call.tables), tx, user: call.user },
+        args,
+      );
+      reply = withinLimit(resultReply(result), environment);
+    } catch (thrown) {
+      error = thrown;
+    }
+    const milliseconds = environment.runtime.now() - startedAt;
+    if (milliseconds >= environment.limits.slowMs)
+      environment.onEvent({ kind: "slow", name: this.name, milliseconds });
+    if (!this.#end()) return;
+    if (reply === undefined || deadline.error !== undefined) this.#listener.onThrown(deadline.error ?? error);
+    else this.#listener.onReturned(reply);
+  }
+
+  /** Returns false if it has ended before. A branch that outlives its body can still get stuck. */
+  #end(): boolean {
+    if (this.#isEnded) return false;
+    this.#isEnded = true;
+    this.#tx.guardOperations?.(undefined);
+    this.#environment.supervisor?.leave(this);
+    return true;
+  }
+}
