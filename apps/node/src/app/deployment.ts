@@ -8,7 +8,7 @@ import { NodeError } from "../node/config/errors.ts";
 import type { Logger } from "../node/logger.ts";
 import type { LoadedApp, loadApp } from "./load-app.ts";
 import { describeThrown } from "./load-failure.ts";
-import { type CodeTracker, MODULE } from "./supervision/code-tracker.ts";
+import type { CodeTracker } from "./supervision/code-tracker.ts";
 
 export interface DeploymentOptions {
   readonly settings: AppSettings;
@@ -104,7 +104,7 @@ export class Deployment {
   /** The exceptions of the callbacks that `run` leaves are the app's (AP-27). */
   #asModule<T>(run: () => T): T {
     const { tracker } = this.#options;
-    return tracker === undefined ? run() : tracker.enter(MODULE, run);
+    return tracker === undefined ? run() : tracker.asModule(run);
   }
 }
 

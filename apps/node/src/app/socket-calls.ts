@@ -50,33 +50,27 @@ export class SocketCalls {
 
   /** @param identity an error if the token was refused */
   call(fields: Fields, identity: Identity | CallError, startedAt: number): void {
-    const { call, functionOf, limits, onReply } = this.#options;
+    const { functionOf, limits } = this.#options;
     const [number, id, name] = [fields.next(), fields.next(), fields.next()];
     const definition = functionOf(name);
-    let open: Disposable | undefined;
-    const finish = (reply: string): void => {
-      if (definition?.kind !== "query") this.#order?.noteReply(reply);
-      open?.[Symbol.dispose]();
-      onReply(name, errorCodeOf(reply), systemRuntime.now() - startedAt);
-      this.#send(`reply ${number} ${reply}`);
-    };
-    const isOutOfOrder = definition?.kind !== "query" && this.#order?.isSuspended === true;
+    const order = definition?.kind === "query" ? undefined : this.#order;
+    const call = new SocketCall(this.#options, this.#send, order, number, name, startedAt);
     try {
-      if (identity instanceof CallError) finish(errorReply(identity));
+      if (identity instanceof CallError) call.onReply(errorReply(identity));
       // It is no failure of the function, so it is not counted.
-      else if (isOutOfOrder) this.#send(`reply ${number} ${OUT_OF_ORDER}`);
+      else if (order?.isSuspended) this.#send(`reply ${number} ${OUT_OF_ORDER}`);
       else {
         const request = { name, args: argumentsIn(fields, this.#options), caller: identity.caller, id };
-        if (identity.account !== undefined) open = limits.admit(identity.account);
+        if (identity.account !== undefined) call.share = limits.admit(identity.account);
         this.#unconfirmedCount++;
-        if (definition?.kind === "mutation") this.#mutate(request, definition, number, finish);
-        else void call(request).then(finish);
+        if (definition?.kind === "mutation") this.#mutations.add(call.asMutation(request, definition));
+        else void this.#options.call(request).then((reply) => call.onReply(reply));
         // Another node, or this one once it has started, may know the function as a mutation.
-        if (definition === undefined && this.#order !== undefined) this.#order.isSuspended = true;
+        if (definition === undefined && order !== undefined) order.isSuspended = true;
       }
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      finish(errorReply(error));
+      call.onReply(errorReply(error));
     }
   }
 
@@ -85,26 +79,65 @@ export class SocketCalls {
     this.#unconfirmedCount--;
     this.#options.confirm({ id: fields.next(), name: fields.next(), caller: identity.caller });
   }
+}
 
-  #mutate(
-    request: CallRequest,
-    definition: AppFunction,
+class SocketCall {
+  /** Of its caller's limit of open calls. */
+  share: Disposable | undefined = undefined;
+  readonly #options: CallOptions;
+  readonly #send: (item: string) => void;
+  readonly #order: ClientOrder | undefined;
+  readonly #number: string;
+  readonly #name: string;
+  readonly #startedAt: number;
+  #request: CallRequest | undefined = undefined;
+  #route = "";
+  #position: Position | undefined = undefined;
+
+  constructor(
+    options: CallOptions,
+    send: (item: string) => void,
+    order: ClientOrder | undefined,
     number: string,
-    finish: (reply: string) => void,
-  ): void {
-    const order = this.#order;
-    const route = order === undefined ? "" : routeFor(definition.route, request.args);
-    const position = order?.add(route);
-    const start = (onEnd: (reply: string | undefined) => void): void =>
-      void this.#options.call(request, position).then((reply) => {
-        order?.end(route, position!, reply);
-        // AP-24: the client resumes only after such a reply, so it does not wait for subscriptions.
-        const isUrgent = order !== undefined && mayBeResent(errorCodeOf(reply));
-        if (isUrgent) finish(reply);
-        onEnd(isUrgent ? undefined : reply);
-      });
-    const onOverlap = () => order && this.#send(`overlap ${number}`);
-    this.#mutations.add({ start, onReply: finish, onOverlap });
+    name: string,
+    startedAt: number,
+  ) {
+    this.#options = options;
+    this.#send = send;
+    this.#order = order;
+    this.#number = number;
+    this.#name = name;
+    this.#startedAt = startedAt;
+  }
+
+  /** It takes its position now, although it may start only after the client's queries have run. */
+  asMutation(request: CallRequest, { route }: AppFunction): this {
+    this.#request = request;
+    if (this.#order === undefined) return this;
+    this.#route = routeFor(route, request.args);
+    this.#position = this.#order.add(this.#route);
+    return this;
+  }
+
+  start(onEnd: (reply: string | undefined) => void): void {
+    void this.#options.call(this.#request!, this.#position).then((reply) => {
+      this.#order?.end(this.#route, this.#position!, reply);
+      // AP-24: the client resumes only after such a reply, so it does not wait for subscriptions.
+      const isUrgent = this.#order !== undefined && mayBeResent(errorCodeOf(reply));
+      if (isUrgent) this.onReply(reply);
+      onEnd(isUrgent ? undefined : reply);
+    });
+  }
+
+  onReply(reply: string): void {
+    this.#order?.noteReply(reply);
+    this.share?.[Symbol.dispose]();
+    this.#options.onReply(this.#name, errorCodeOf(reply), systemRuntime.now() - this.#startedAt);
+    this.#send(`reply ${this.#number} ${reply}`);
+  }
+
+  onOverlap(): void {
+    if (this.#order !== undefined) this.#send(`overlap ${this.#number}`);
   }
 }
 

@@ -19,7 +19,7 @@ export interface AppCode {
 export interface Supervisor {
   /** Each task has a turn of its own. */
   readonly nextTurn: NextTurn;
-  /** Calls `run` at once. All that it starts, also later, counts as `code`. */
+  /** Calls `run` at once. It, all that it starts, and the rest of the present promise job count as `code`. */
   enter<T>(code: AppCode, run: () => T): T;
   /** The code has returned or thrown. */
   leave(code: AppCode): void;

@@ -30,7 +30,11 @@ export class CodeTracker implements Supervisor {
   };
 
   enter<T>(code: AppCode, run: () => T): T {
-    if (this.#storage !== undefined) return this.#storage.run(code, run);
+    if (this.#storage !== undefined) {
+      // Each promise job begins with its own context, so the caller's need not be restored.
+      this.#storage.enterWith(code);
+      return run();
+    }
     if (this.#open.add(code).size > OPEN_MAX) this.#open.delete(this.#open.values().next().value!);
     this.#entered = code;
     try {
@@ -38,6 +42,11 @@ export class CodeTracker implements Supervisor {
     } finally {
       this.#entered = undefined;
     }
+  }
+
+  /** Calls `run` as the app's module, from anywhere. */
+  asModule<T>(run: () => T): T {
+    return this.#storage === undefined ? this.enter(MODULE, run) : this.#storage.run(MODULE, run);
   }
 
   leave(code: AppCode): void {

@@ -1,7 +1,7 @@
 /** The calls of each function. They are counted in plain numbers, since labels cost as much as a call. */
 import { systemRuntime } from "@khonsu/core";
-import { Counter, Histogram, type Registry } from "prom-client";
-import { GatheredDurations } from "./gathered-durations.ts";
+import { Counter, type Registry } from "prom-client";
+import { CallHistogram, type Durations } from "./call-histogram.ts";
 import { Counts, RecentEvents, type TrafficSlot } from "./recent-events.ts";
 
 /** The calls of one function that a node has received since its start, as other nodes get them. */
@@ -20,14 +20,14 @@ export interface FunctionDigest {
 interface Tally {
   /** The calls since the last scrape, by result. */
   readonly results: Map<string, number>;
-  readonly seconds: GatheredDurations;
+  readonly seconds: Durations;
   readonly totals: { calls: number; appErrors: number; failures: number };
   readonly recent: RecentEvents;
 }
 
 export class FunctionMetrics {
   readonly #calls: Counter<"function" | "result">;
-  readonly #seconds: Histogram<"function">;
+  readonly #seconds: CallHistogram;
   readonly #tallies = new Map<string, Tally>();
 
   constructor(registers: Registry[], buckets: number[]) {
@@ -37,13 +37,7 @@ export class FunctionMetrics {
       labelNames: ["function", "result"],
       registers,
     });
-    this.#seconds = new Histogram({
-      name: "khonsu_function_seconds",
-      help: "Time from the request of a call to its reply.",
-      labelNames: ["function"],
-      buckets,
-      registers,
-    });
+    this.#seconds = new CallHistogram(registers, buckets);
   }
 
   /** @param code of the error; undefined for a result. An app may make up any number of its own codes. */
@@ -51,7 +45,7 @@ export class FunctionMetrics {
     const result = code === undefined ? "ok" : code.startsWith("KHONSU_") ? code : "AppError";
     const { recent, results, seconds, totals } = this.#tallies.get(name) ?? this.#add(name);
     results.set(result, (results.get(result) ?? 0) + 1);
-    seconds.add(milliseconds);
+    seconds.add(milliseconds / 1000);
     recent.record(milliseconds);
     totals.calls++;
     if (result === "AppError") totals.appErrors++;
@@ -68,15 +62,14 @@ export class FunctionMetrics {
 
   /** Must be called before the metrics are read. */
   flush(): void {
-    for (const [name, { results, seconds }] of this.#tallies) {
+    for (const [name, { results }] of this.#tallies) {
       for (const [result, count] of results) this.#calls.inc({ function: name, result }, count);
       results.clear();
-      seconds.flush();
     }
   }
 
   #add(name: string): Tally {
-    const seconds = new GatheredDurations(this.#seconds.labels({ function: name }));
+    const seconds = this.#seconds.add(name);
     const totals = { calls: 0, appErrors: 0, failures: 0 };
     const tally = { results: new Map(), seconds, totals, recent: new RecentEvents(systemRuntime.now) };
     this.#tallies.set(name, tally);
