@@ -29,7 +29,7 @@ const lastEntry = (message: string) =>
 
 beforeAll(async () => {
   address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const app = { module: testPath("app/stuck-app.ts"), timeoutMs: 2000, blockingMs: 500 };
+  const app = { module: testPath("app/stuck-app.ts"), timeoutMs: 5000, blockingMs: 500 };
   const config = { node: 1, cluster: "stuck", data: "data", bootstrap: [{ node: 1, address }], app };
   const file = join(directory.path, "node.json");
   writeFileSync(file, JSON.stringify(config));

@@ -16,7 +16,7 @@ export function isClaim({ birth }: TransactionId): boolean {
 }
 
 export interface ClaimRequest {
-  /** The random part of the ids of the transaction's commits. */
+  /** The random part of the id of the attempt's commit. */
   readonly token: number;
   /** When the transaction first met a conflict. The oldest goes first. */
   readonly since: CommitTimestamp;
@@ -30,6 +30,8 @@ export interface ClaimRequest {
 
 /** What a commit needs of the claim of its own attempt. */
 export interface OwnClaim {
+  /** The random part of all ids of the commit, by which they pass the claim. */
+  readonly token: number;
   /**
    * Requests the claim in the shard of another one that has refused the commit, with no keys if it has none
    * there. A leader lets the commit pass younger claims only if it knows this one, and it may have lost it.

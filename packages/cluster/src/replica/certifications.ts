@@ -5,8 +5,8 @@
  * A transaction may need a key that a prepared transaction has locked. It then waits for a short time,
  * because the decision is usually imminent and a refusal would cost a retry. A transaction on several shards
  * waits only for older ones, so that two never wait for each other. After that time it is proposed anyway,
- * and certified as usual (TX-7). While it waits, it has a claim on those locks (`claims.ts`), and it waits
- * longer if others compete for them. It also waits for a short time for a migration of its keys to complete.
+ * and certified as usual (TX-7), unless it gets a claim (`claims.ts`). It waits in the same way for a
+ * migration of its keys to complete.
  */
 
 import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
@@ -20,12 +20,14 @@ import { RowError } from "../shard/row-error.ts";
 import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
+import { pause } from "../time/pause.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
-import { Claims } from "./claims.ts";
+import { Claims, type Hold } from "./claims.ts";
 import { writesToBuild } from "./index-builds.ts";
 import type { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { estimateMemory } from "./memory-estimate.ts";
+import { RequestedClaims } from "./requested-claims.ts";
 import type { AppliedEntry, ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
 
@@ -63,23 +65,25 @@ interface PendingCertification {
 export class Certifications {
   readonly #options: CertificationsOptions;
   readonly #claims: Claims;
+  readonly #requested: RequestedClaims;
   #inProgress = new TransactionMap<PendingCertification>();
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
     this.#claims = new Claims(options.runtime, options.log);
     options.log.listen(() => this.#claims.review());
+    this.#requested = new RequestedClaims(options.runtime, options.log);
   }
 
-  /** See `Claims.request`. */
+  /** See `RequestedClaims.add`. */
   async claim(request: ClaimRequest): Promise<void> {
-    if (request.holdMs === 0) this.#claims.end(request.token);
-    else await this.#claims.request(request, this.#inProgress.values());
+    if (request.holdMs === 0) this.#requested.end(request.token);
+    else await this.#requested.add(request, this.#inProgress.values());
   }
 
-  /** See `Claims.waitForRelease`. */
+  /** See `RequestedClaims.waitForRelease`. */
   waitForClaimRelease(token: number): Promise<boolean> {
-    return this.#claims.waitForRelease(token);
+    return this.#requested.waitForRelease(token);
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -103,14 +107,15 @@ export class Certifications {
         end();
         // A replica that received the command in another way has its result in the state.
         const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
-        this.#claims.noteResult(request, status);
+        this.#claims.note(request, status);
+        if (status.kind !== "committed") return status;
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.
-        if (status.kind === "committed") this.#options.advisoryLocks?.end(id.random);
+        this.#options.advisoryLocks?.end(id.random);
+        this.#requested.end(id.random);
         return status;
       },
       (error) => {
         end();
-        this.#claims.endWait(id);
         throw error;
       },
     );
@@ -160,20 +165,36 @@ export class Certifications {
   #admit(request: Certification): Promise<unknown> {
     const { id } = request;
     const { consensus, log } = this.#options;
-    const claimed = this.#claims.obstacleTo(request);
+    const claimed = this.#requested.obstacleTo(id, request.request);
     // A former leader learns of no release.
     if (claimed !== undefined && consensus.status().isLeader && log.machine.statusOf(id).kind === "unknown")
       return Promise.resolve(refused({ kind: "busy", ...claimed }));
+    if (this.#requested.has(id.random)) return this.#propose(request);
+    const hold = this.#claims.admit(request);
+    return hold === undefined ? this.#propose(request) : this.#proposeAfter(hold, request);
+  }
+
+  /** TX-50: a transaction that may have locks in another shard gives way, as the claimant may need those. */
+  async #proposeAfter({ released, ...obstacle }: Hold, request: Certification): Promise<unknown> {
+    const { lockMs, log, runtime } = this.#options;
+    const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
+    // The home shard takes no locks.
+    const hasNoLocks = request.participants.length === (request.kind === "prepare" ? 2 : 1);
+    const waits = hasNoLocks ? [released] : [released, pause(runtime, lockMs).then(() => "late")];
+    const isRefused = isNew() && (await Promise.race(waits)) === "late" && isNew();
+    return isRefused ? refused({ kind: "busy", ...obstacle }) : this.#propose(request);
+  }
+
+  #propose(request: Certification): Promise<unknown> {
     return this.#isToWait(request) ? this.#sendWhenFree(request) : this.#send(request);
   }
 
   async #sendWhenFree(request: Certification): Promise<unknown> {
     const { log, runtime, lockMs } = this.#options;
     const isFree = () => !this.#isToWait(request);
-    const obstacle = log.machine.obstacleTo(request.request);
-    if (obstacle !== undefined) this.#claims.noteWait(request, obstacle);
     await log.until(isFree, runtime, lockMs);
-    const moreMs = isFree() ? 0 : this.#claims.extraWaitMs(request.id);
+    const obstacle = isFree() ? undefined : log.machine.obstacleTo(request.request);
+    const moreMs = obstacle === undefined ? 0 : this.#claims.extendWait(request, obstacle);
     if (moreMs > 0) await log.until(isFree, runtime, moreMs);
     return this.#send(request);
   }

@@ -1,4 +1,4 @@
-/** Tests the claims that a leader makes for a transaction that loses twice or waits for locks (TX-50). */
+/** Tests when, and for how long, row writes wait for a transaction that uses their whole table (TX-50). */
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import { change, cities, merge, TableLog, writeOf } from "../../test/table-log.ts";
@@ -10,66 +10,52 @@ import { Claims } from "./claims.ts";
 
 const ROW = change(cities([1]));
 
-let births = 0;
-/** Each call of the result makes another attempt of the transaction with this token. */
-const transaction =
-  (token: number, operation: KeyOperation, written: string, ...read: readonly string[]) =>
-  (kind: Certification["kind"] = "commit") =>
-    ({
-      kind,
-      id: { birth: ++births, random: token, home: 0 },
-      request: {
-        proposed: births,
-        reads: read.map((key) => ({ key })),
-        ranges: [],
-        writes: [writeOf(operation, written)],
-      },
-    }) as unknown as Certification;
+const attempt = (operation: KeyOperation, written: string, ...read: readonly string[]) =>
+  ({
+    kind: "commit",
+    id: { birth: 1, random: 0, home: 0 },
+    request: { reads: read.map((key) => ({ key })), ranges: [], writes: [writeOf(operation, written)] },
+  }) as unknown as Certification;
 
-const READER = 1;
-const reader = transaction(READER, ROW, "table", "table");
-const writer = transaction(2, ROW, "table");
-const refusedBy = (reason: object) =>
-  ({ kind: "aborted", reason: { kind: "refused", reason } }) as ShardStatus;
-const refusedAt = (key: string) => refusedBy({ kind: "conflict", conflict: "read-write", key });
+const READER = attempt(ROW, "table", "table");
+const WRITER = attempt(ROW, "table");
+const refusedAt = (key: string) =>
+  ({
+    kind: "aborted",
+    reason: { kind: "refused", reason: { kind: "conflict", conflict: "read-write", key } },
+  }) as ShardStatus;
 const REFUSED = refusedAt("table");
-const PREPARED = { kind: "prepared" } as ShardStatus;
 
 function setUp() {
   const [runtime, log] = [new ManualRuntime(), new TableLog(LATEST_VERSION)];
   log.commit(ROW);
-  return { runtime, log, claims: new Claims(runtime, { machine: log.machine, until: undefined as never }) };
+  return { runtime, log, claims: new Claims(runtime, log) };
 }
 
 /** A reader that was refused twice, 100 ms apart, and a writer that waits for it. */
 async function starved() {
   const { claims, log, runtime } = setUp();
-  claims.noteResult(reader(), REFUSED);
-  expect(claims.obstacleTo(writer())).toBeUndefined();
+  claims.note(READER, REFUSED);
+  expect(claims.admit(WRITER)).toBeUndefined();
   await runtime.pass(100);
-  claims.noteResult(reader(), REFUSED);
+  claims.note(READER, REFUSED);
   let isWaiting = true;
-  void claims.waitForRelease(claims.obstacleTo(writer())!.holder.random).then((hasEnded) => {
-    isWaiting = !hasEnded;
+  void claims.admit(WRITER)!.released.then(() => {
+    isWaiting = false;
   });
-  const waitsAfter = async (milliseconds: number) => {
-    await runtime.pass(0);
-    await runtime.pass(milliseconds);
-    return isWaiting;
-  };
+  const waitsAfter = (milliseconds: number) => runtime.pass(milliseconds).then(() => isWaiting);
   return { claims, log, waitsAfter };
 }
 
-test("only the writers of that table wait, and only until the reader commits", async () => {
+test("only the row writes of that table wait, and only until the reader commits", async () => {
   const { claims, waitsAfter } = await starved();
-  expect(claims.obstacleTo(transaction(3, ROW, "other")())).toBeUndefined();
-  expect(claims.obstacleTo(reader())).toBeUndefined();
+  expect([claims.admit(attempt(ROW, "other")), claims.admit(READER)]).toEqual([undefined, undefined]);
   expect(await waitsAfter(100)).toBe(true);
-  claims.noteResult(reader(), PREPARED);
+  claims.note(READER, { kind: "prepared" } as ShardStatus);
   expect(await waitsAfter(200)).toBe(true);
-  claims.noteResult(reader(), { kind: "committed" } as ShardStatus);
+  claims.note(READER, { kind: "committed" } as ShardStatus);
   expect(await waitsAfter(0)).toBe(false);
-  expect(claims.obstacleTo(writer())).toBeUndefined();
+  expect(claims.admit(WRITER)).toBeUndefined();
 });
 
 test("a reader that does not return delays writes by little more than two of its attempts", async () => {
@@ -77,29 +63,26 @@ test("a reader that does not return delays writes by little more than two of its
   expect([await waitsAfter(249), await waitsAfter(2)]).toEqual([true, false]);
 });
 
-test("an attempt that is refused for another reason does not prolong the claim to a second", async () => {
+test("an attempt that is refused for another reason does not prolong the hold to a second", async () => {
   for (const status of [
     refusedAt("other"),
     { kind: "aborted", reason: { kind: "timeout" } } as ShardStatus,
   ]) {
     const { claims, waitsAfter } = await starved();
+    claims.admit(READER);
     await waitsAfter(100);
-    claims.noteResult(reader(), status);
+    claims.note(READER, status);
     expect([await waitsAfter(249), await waitsAfter(2)]).toEqual([true, false]);
   }
 });
 
-test("the claim ends when another shard commits the prepared claimant, but not when it aborts it", async () => {
+test("the hold ends when another shard commits the prepared claimant, but not when it aborts it", async () => {
   const { claims, log, waitsAfter } = await starved();
   const prepare = async () => {
-    const id = { birth: ++births + 1000, random: READER, home: 1 };
-    const prepared = log.prepare(ROW).id;
-    // The log's helper chooses its own ids.
-    const statusOf = log.machine.statusOf.bind(log.machine);
-    log.machine.statusOf = (asked) => statusOf(asked === id ? prepared : asked);
+    const { id } = log.prepare(ROW);
     await waitsAfter(100);
-    claims.noteResult({ ...reader(), id }, PREPARED);
-    return prepared;
+    claims.note({ ...READER, id }, { kind: "prepared" } as ShardStatus);
+    return id;
   };
   log.apply({
     kind: "decide",
@@ -119,7 +102,7 @@ test("a reader that keeps failing delays a write by at most a second", async () 
   const { claims, waitsAfter } = await starved();
   for (let attempt = 0; attempt < 9; attempt++) {
     expect(await waitsAfter(100)).toBe(true);
-    claims.noteResult(reader(), REFUSED);
+    claims.note(READER, REFUSED);
   }
   expect(await waitsAfter(101)).toBe(false);
 });
@@ -127,56 +110,41 @@ test("a reader that keeps failing delays a write by at most a second", async () 
 test("refusals that are far apart hold nothing back", async () => {
   const { claims, runtime } = setUp();
   for (let attempt = 0; attempt < 3; attempt++) {
-    claims.noteResult(reader(), REFUSED);
-    expect(claims.obstacleTo(writer())).toBeUndefined();
+    claims.note(READER, REFUSED);
+    expect(claims.admit(WRITER)).toBeUndefined();
     await runtime.pass(1001);
   }
 });
 
-test("neither a repeated request nor attempts with different tokens make a claim", () => {
-  const { claims } = setUp();
-  const repeated = reader();
-  for (const attempt of [repeated, repeated, transaction(5, ROW, "table", "table")()])
-    claims.noteResult(attempt, REFUSED);
-  expect(claims.obstacleTo(writer())).toBeUndefined();
-});
-
-test("a writer that has lost too is left to the advisory locks", async () => {
+test("of two claimants that are each other's rivals, the earlier one goes first", async () => {
   const { claims } = await starved();
-  claims.noteResult(writer(), REFUSED);
-  expect(claims.obstacleTo(writer())).toBeUndefined();
+  const writes = [writeOf(ROW, "other"), writeOf(ROW, "table")];
+  const [earlier, later] = [READER, attempt(ROW, "other", "other")].map((each) => ({
+    ...each,
+    request: { ...each.request, writes },
+  }));
+  claims.note(later!, refusedAt("other"));
+  claims.admit(attempt(ROW, "other"));
+  claims.note(later!, refusedAt("other"));
+  expect([claims.admit(earlier!)?.key, claims.admit(later!)?.key]).toEqual([undefined, "table"]);
 });
 
-test("of two commits that wait for the same locks, the older one goes first", () => {
+test("a transaction that waits for the locks of row writers holds back only those that take locks", () => {
   const { claims, log } = setUp();
-  const obstacle = { holder: log.prepare(ROW).id, key: "table" };
-  const [older, younger] = [3, 4].map((token) => transaction(token, ROW, "table")("prepare"));
-  for (const each of [younger!, older!]) claims.noteWait(each, obstacle);
-  expect([claims.obstacleTo(older!)?.key, claims.obstacleTo(younger!)?.key]).toEqual([undefined, "table"]);
+  const holder = log.prepare(ROW).id;
+  expect(claims.extendWait(attempt(merge(cities([2])), "table"), { holder, key: "table" })).toBe(1000);
+  expect(claims.admit(WRITER)).toBeUndefined();
+  expect(claims.admit({ ...WRITER, kind: "prepare" })).toBeDefined();
+  expect(claims.extendWait(WRITER, { holder, key: "table" })).toBe(0);
 });
 
-test("a commit that waits for locks holds back only those that take locks, and only while it waits", () => {
-  const { claims, log } = setUp();
-  const waiting = transaction(3, merge(cities([2])), "table")();
-  claims.noteWait(waiting, { holder: log.prepare(ROW).id, key: "table" });
-  expect([claims.obstacleTo(writer()), claims.extraWaitMs(waiting.id)]).toEqual([undefined, 0]);
-  expect(claims.obstacleTo(writer("prepare"))?.key).toBe("table");
-  expect(claims.obstacleTo(transaction(4, ROW, "other", "table")("prepare"))?.key).toBe("table");
-  expect(claims.extraWaitMs(waiting.id)).toBe(1000);
-  claims.noteResult(waiting, refusedBy({ kind: "busy", key: "table" }));
-  expect(claims.obstacleTo(writer("prepare"))).toBeUndefined();
-});
-
-test("a commit is compared with a bounded number of claims", () => {
+test("a commit is not compared with the claims on other keys", () => {
   const { claims } = setUp();
-  for (let i = 0; i < 100; i++) {
-    const loser = transaction(10 + i, ROW, `key ${i}`, `key ${i}`);
-    for (const attempt of [loser(), loser()]) claims.noteResult(attempt, refusedAt(`key ${i}`));
-  }
+  for (let i = 0; i < 100; i++) claims.note(attempt(ROW, `key ${i}`, `key ${i}`), refusedAt(`key ${i}`));
   let comparisons = 0;
-  const commit = writer();
-  const writes = () => ++comparisons && commit.request.writes;
-  const request = Object.defineProperty({ ...commit.request }, "writes", { get: writes });
-  claims.obstacleTo({ ...commit, request });
-  expect(comparisons).toBe(16);
+  const writes = () => ++comparisons && WRITER.request.writes;
+  const request = Object.defineProperty({ ...WRITER.request }, "writes", { get: writes });
+  claims.admit({ ...WRITER, request });
+  claims.note({ ...WRITER, request }, { kind: "committed" } as ShardStatus);
+  expect(comparisons).toBeLessThan(10);
 });

@@ -1,291 +1,336 @@
 /**
- * The leader's table of claims (TX-50, TX-56, ADR 19). A claim protects a transaction that would starve:
- * younger transactions that would get in its way are refused, wait for its end, and send their commits again.
- * It belongs to a token, which is the random part of the ids of all attempts of its transaction.
+ * Keeps a stream of transactions from starving one that uses more of a key than they do (TX-50): row writers
+ * beside a reader or writer of the whole table, or readers beside a writer. They do not conflict with each
+ * other, so they never request an advisory lock. The leader records a claim for a transaction that is refused
+ * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
  *
- * The table exists only in the leader's memory, and certification ignores it.
+ * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely. Its
+ * rivals may do so too, with other rows or ranges. Attempts that repeatedly meet locks with the same rows or
+ * ranges therefore get a second claim, whose peers must use those rows or ranges.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
-import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../ports/claim-request.ts";
+import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
-import { footprintOf, type LockFootprint, readFootprint } from "../shard/footprint.ts";
+import { estimatedFootprint, type LockFootprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
-import type { ShardStatus } from "../shard/state-machine.ts";
-import { isLargeChange } from "../shard/tables/precomputed.ts";
-import type { ShardTransaction, Write } from "../shard/transaction.ts";
-import { within } from "../time/pause.ts";
-import { lossIn, RecentLosses } from "./recent-losses.ts";
-import type { ShardLog } from "./shard-log.ts";
+import type { Refusal } from "../shard/refusal.ts";
+import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import { WHOLE_TABLE_QUERY } from "../shard/tables/whole-table.ts";
+import type { ShardTransaction } from "../shard/transaction.ts";
 
 type Certification = Extract<CommitRequest, { kind: "prepare" | "commit" }>;
 
-/** Each commit is compared with each claim. The oldest ones stay, so every transaction gets one in time. */
-const CLAIMS_MAX = 16;
-/** A router gives up a request that waits much longer, in milliseconds. */
-const WAIT_MAX_MS = 1000;
-/** How long a requested claim waits for proposed writers, and then for prepared ones, in milliseconds. */
-const EARLIER_WRITERS_MS = 750;
-/** The longest time of a claim that no client has requested, in milliseconds. */
-const UNREQUESTED_MAX_MS = 1000;
-/** A claim after a loss lasts this long beyond twice the claimant's last attempt, in milliseconds. */
+/** The maximum length of a hold, in milliseconds. Refusals that are further apart count as unrelated. */
+const HOLD_MAX_MS = 1000;
+/** A hold lasts this long beyond twice the claimant's last attempt, in milliseconds. */
 const SLACK_MS = 50;
+/** This many rows tell transactions apart. */
+const SIGNATURE_ROWS_MAX = 64;
 
-/** A transaction whose outcome the leader does not know yet. */
-interface Proposed {
-  readonly request: ShardTransaction | undefined;
-  readonly status: Promise<unknown> | undefined;
+/** How much of a key a transaction reads or writes. An append counts as a part, like an index range. */
+const [NOTHING, ROWS, PART, WHOLE] = [0, 1, 2, 3];
+const WRITTEN = { rows: ROWS, merge: PART, put: WHOLE, delete: WHOLE, ensure: WHOLE };
+
+interface Claim extends Obstacle {
+  /** Older claims have lower numbers. */
+  readonly number: number;
+  readonly read: number;
+  readonly written: number;
+  /** The result of `#signatureOf` for its peers. Undefined if they only have to be as wide. */
+  readonly signature: string | undefined;
+  /** The last attempt, and its locks on the key once they were needed. */
+  transaction: ShardTransaction;
+  locks: LockTable | undefined;
+  /** Undefined while the first attempt is waiting. */
+  attemptedAt: number | undefined;
+  /** Whether only locks are in its way, so that commits which take none may pass. */
+  isOnlyLocked: boolean;
+  hasRivals: boolean;
+  /** The last peer that was prepared during the hold. */
+  prepared: TransactionId | undefined;
+  readonly waiting: (() => void)[];
+  cancelExpiry: () => void;
 }
 
-interface Claim {
-  readonly token: number;
-  /** The age of the transaction. */
-  readonly since: CommitTimestamp;
-  /** Whether it was requested, waits for locks, or has lost twice. A token has at most one of each. */
-  readonly cause: "request" | "wait" | "loss";
-  /** What is claimed, as the locks that the claimant would take. */
-  locks: LockTable;
-  /** Whether only locks are in the claimant's way, so that commits which take none may pass. */
-  isOnlyLocked: boolean;
-  /** When it ends, and the latest time to which that can be postponed. */
-  until: number;
-  readonly limit: number;
-  /** The shard's epoch at its start. */
-  readonly epoch: number;
-  /** The claimant's last attempt, if this shard has prepared it. */
-  prepared: TransactionId | undefined;
-  hasRefused: boolean;
-  /** Called when the claim ends or `until` changes. */
-  readonly waiting: Set<() => void>;
+/** The claim that holds a transaction back. */
+export interface Hold extends Obstacle {
+  readonly released: Promise<void>;
 }
 
 /** @internal */
 export class Claims {
   readonly #runtime: Runtime;
-  readonly #log: Pick<ShardLog, "machine" | "until">;
-  readonly #losses = new RecentLosses();
-  /** The oldest first. */
-  #claims: readonly Claim[] = NO_ITEMS;
+  readonly #log: { readonly machine: ShardStateMachine };
+  /** By `indexKeyOf`, so that a transaction passes only over the claims that can concern it. */
+  readonly #claims = new Map<string | undefined, Set<Claim>>();
+  /** Those of `#claims` that hold their rivals back, with the time at which that ends at the latest. */
+  readonly #held = new Map<Claim, number>();
+  /** The signatures of the last refusals, each with a function that cancels its expiry. */
+  readonly #refused = new Map<string, () => void>();
+  #count = 0;
 
-  constructor(runtime: Runtime, log: Pick<ShardLog, "machine" | "until">) {
+  constructor(runtime: Runtime, log: { readonly machine: ShardStateMachine }) {
     this.#runtime = runtime;
     this.#log = log;
   }
 
-  /**
-   * Makes the claim that a client requests, in place of all others of its token. Resolves once the writers
-   * that came before it have ended, or after a bounded time. Its own time runs from then on.
-   */
-  async request(request: ClaimRequest, proposed: Iterable<Proposed>): Promise<void> {
-    const { token, since, holdMs, keys, ranges, rows } = request;
-    const reads = keys.map((key) => ({ key, version: BEFORE_ANY }));
-    const footprint = footprintOf({ reads, ranges, rows, writes: NO_ITEMS }, this.#log.machine.versions);
-    this.end(token);
-    const claim = this.#add(token, since, "request", footprint);
-    const writers = [...proposed].filter((each) => this.#keyWritten(claim, each.request!) !== undefined);
-    const ended = Promise.allSettled(writers.map(({ status }) => status));
-    await within<unknown>(this.#runtime, EARLIER_WRITERS_MS, ended, () => {});
-    const isUnlocked = () => this.#log.machine.locks.obstacleTo(footprint) === undefined;
-    await this.#log.until(isUnlocked, this.#runtime, EARLIER_WRITERS_MS);
-    setEnd(claim, this.#runtime.now() + Math.min(holdMs, CLAIM_MAX_MS));
-  }
-
-  /**
-   * Claims the locks that a commit waits for, so that no stream of younger transactions keeps taking them.
-   * This needs no retry, so it also serves clients whose attempts have no common token.
-   */
-  noteWait(certification: Certification, { key }: Obstacle): void {
-    const { id, request } = certification;
-    if (this.#find(id.random, "wait") !== undefined) return;
-    this.#add(id.random, this.#ageOf(certification), "wait", this.#contested(request, key)).isOnlyLocked =
-      true;
-  }
-
-  /** How much longer a commit may wait for locks, in milliseconds. It gains nothing if nobody competes. */
-  extraWaitMs({ random }: TransactionId): number {
-    const claim = this.#find(random, "wait");
-    return claim?.hasRefused === true ? claim.until - this.#runtime.now() : 0;
-  }
-
-  endWait({ random }: TransactionId): void {
-    if (this.#claims.length > 0) this.#remove(({ token, cause }) => token === random && cause === "wait");
-  }
-
-  /** Records the result of a certification. A second loss in a short time makes a claim for the retry. */
-  noteResult(certification: Certification, status: ShardStatus): void {
-    const { id, request } = certification;
-    if (status.kind === "committed") {
-      this.end(id.random);
-      return;
-    }
-    const now = this.#runtime.now();
-    const since = this.#ageOf(certification);
-    this.endWait(id);
-    const loss = lossIn(status);
-    let claim = this.#find(id.random, "loss");
-    if (loss === undefined && claim === undefined) return;
-    const attemptMs = this.#losses.note(id, since, now);
-    if (loss !== undefined && attemptMs !== undefined) {
-      const footprint = this.#contested(request, loss.key);
-      if (claim === undefined) claim = this.#add(id.random, since, "loss", footprint);
-      else claim.locks = locksOf(footprint);
-      claim.isOnlyLocked = loss.kind === "busy" && !hasReads(request);
-    }
-    if (claim === undefined) return;
-    // Another shard may still refuse a prepared claimant, whose next attempt needs the claim here too.
-    if (status.kind === "prepared") claim.prepared = id;
-    if (attemptMs !== undefined) setEnd(claim, Math.min(claim.limit, now + 2 * attemptMs + SLACK_MS));
-  }
-
-  /**
-   * Ends the claims whose transaction another shard has committed, and the leader's own ones from before a
-   * migration, after which the claimant may not return to this shard. Called after each entry.
-   */
-  review(): void {
-    if (this.#claims.length === 0) return;
-    const { machine } = this.#log;
-    for (const { token, cause, epoch, prepared } of this.#claims) {
-      const isCommitted = prepared !== undefined && machine.statusOf(prepared).kind === "committed";
-      if (isCommitted || (cause === "loss" && epoch < machine.migration.epoch)) this.end(token);
-    }
-  }
-
-  end(token: number): void {
-    this.#losses.forget(token);
-    if (this.#claims.length > 0) this.#remove((claim) => claim.token === token);
-  }
-
-  /** Resolves with whether the claims of a token have ended, as soon as they have or after a bounded time. */
-  async waitForRelease(token: number): Promise<boolean> {
-    const deadline = this.#runtime.now() + WAIT_MAX_MS;
-    for (let claim = this.#find(token); claim !== undefined; claim = this.#find(token)) {
-      // A timer below the resolution of the clock would end before the claim.
-      const leftMs = Math.ceil(Math.min(deadline, claim.until) - this.#runtime.now());
-      if (leftMs <= 0) return false;
-      const { promise, resolve: wake } = Promise.withResolvers<void>();
-      claim.waiting.add(wake);
-      await within(this.#runtime, leftMs, promise, () => {});
-      claim.waiting.delete(wake);
-    }
-    return true;
-  }
-
-  /**
-   * The claim that refuses a commit. Only older claims do, so that claimants starve nobody. A client that
-   * waits sends the same `proposed` again, and so keeps its age.
-   */
-  obstacleTo(certification: Certification): Obstacle | undefined {
-    if (this.#claims.length === 0) return undefined;
-    const { id, kind, request } = certification;
-    const age = this.#ageOf(certification);
-    const hasLost = this.#losses.ageOf(id.random, this.#runtime.now()) !== undefined;
-    let reads: LockFootprint | undefined;
-    for (const claim of this.#current()) {
-      if (claim.token === id.random || claim.since > age || claim.since >= request.proposed) break;
-      if (claim.isOnlyLocked && kind !== "prepare") continue;
-      // A retry may hold the advisory lock that this claimant awaits, and would then wait for it in vain.
-      if (claim.cause === "loss" && hasLost) continue;
-      let key = this.#keyWritten(claim, request);
-      if (key === undefined && kind === "prepare" && claim.cause !== "request") {
-        reads ??= readFootprint(request, this.#log.machine.versions);
-        key = claim.locks.obstacleTo(reads)?.key;
+  /** @returns undefined if the transaction may be proposed immediately */
+  admit({ kind, request }: Certification): Hold | undefined {
+    for (const claim of this.#concerning(request)) {
+      const isHeld = this.#held.has(claim);
+      if (this.#isPeer(request, claim)) {
+        if (!isHeld) continue;
+        this.#expireAfter(claim, HOLD_MAX_MS);
+        // No later claim holds it back, so two claimants cannot wait for each other.
+        return undefined;
+      } else if ((isHeld || !claim.hasRivals) && this.#isRival(request, kind === "prepare", claim)) {
+        claim.hasRivals = true;
+        const { holder, key, waiting } = claim;
+        if (isHeld) return { holder, key, released: new Promise((resolve) => waiting.push(resolve)) };
       }
-      if (key === undefined) continue;
-      claim.hasRefused = true;
-      return { key, holder: holderOfClaim(claim.token, this.#log.machine.shard) };
     }
     return undefined;
   }
 
-  #add(token: number, since: CommitTimestamp, cause: Claim["cause"], footprint: LockFootprint): Claim {
-    const limit = this.#runtime.now() + (cause === "request" ? CLAIM_MAX_MS : UNREQUESTED_MAX_MS);
-    const claim: Claim = {
-      token,
-      since,
-      cause,
-      locks: locksOf(footprint),
-      isOnlyLocked: false,
-      until: limit,
-      limit,
-      epoch: this.#log.machine.migration.epoch,
-      prepared: undefined,
-      hasRefused: false,
-      waiting: new Set(),
+  /**
+   * Holds back the rivals of a transaction that has waited in vain for the lock of one.
+   *
+   * @returns how much longer it may wait, in milliseconds
+   */
+  extendWait({ id, request }: Certification, { holder, key }: Obstacle): number {
+    const now = this.#runtime.now();
+    const signature = this.#refused.size === 0 ? undefined : this.#signatureOf(request, key);
+    const waits = this.#claimsOf(id, request, key, signature).map((claim) => {
+      this.#noteHolder(claim, holder);
+      if (claim.hasRivals) this.#hold(claim);
+      this.#expireAfter(claim, HOLD_MAX_MS);
+      return (this.#held.get(claim) ?? now) - now;
+    });
+    return Math.max(...waits);
+  }
+
+  /** Records the result of a certification. */
+  note({ id, request }: Certification, status: ShardStatus): void {
+    const refusal = status.kind === "aborted" && "reason" in status.reason ? status.reason.reason : undefined;
+    const renewed = refusal === undefined ? NO_ITEMS : this.#noteRefusal(id, request, refusal);
+    const isAccepted = status.kind === "committed" || status.kind === "prepared";
+    if (!isAccepted && this.#held.size === 0) return;
+    for (const claim of this.#concerning(request)) {
+      const isRetried = this.#held.has(claim) && claim.attemptedAt !== undefined;
+      if (!(isAccepted || isRetried) || renewed.includes(claim) || !this.#isPeer(request, claim)) continue;
+      if (isRetried && status.kind !== "committed") {
+        // Another shard may still refuse a prepared claimant, whose next attempt needs the hold here too.
+        if (status.kind === "prepared") claim.prepared = id;
+        this.#noteAttempt(claim);
+      } else this.#release(claim);
+    }
+  }
+
+  /**
+   * Ends the holds whose claimant another shard has committed, and those from before a migration, after which
+   * the claimant may not return to this shard. Called after each entry.
+   */
+  review(): void {
+    if (this.#held.size === 0) return;
+    const { machine } = this.#log;
+    for (const claim of this.#held.keys()) {
+      const isCommitted =
+        claim.prepared !== undefined && machine.statusOf(claim.prepared).kind === "committed";
+      if (isCommitted || (claim.transaction.epoch ?? 0) < machine.migration.epoch) this.#release(claim);
+    }
+  }
+
+  /** @returns the claims that the refusal makes or renews */
+  #noteRefusal(id: TransactionId, request: ShardTransaction, refusal: Refusal): readonly Claim[] {
+    if (refusal.kind !== "busy" && (refusal.kind !== "conflict" || refusal.conflict === "version"))
+      return NO_ITEMS;
+    const { key } = refusal;
+    const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
+    const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
+    // Writers of one row conflict too, and their retries may use other rows. Advisory locks order those.
+    const signature = refusal.kind === "busy" ? this.#signatureOf(request, key) : undefined;
+    const claims = this.#claimsOf(id, request, scanned ?? key, signature);
+    for (const claim of claims) {
+      if (refusal.kind === "conflict") claim.isOnlyLocked = false;
+      const hadRivals = claim.hasRivals;
+      if (refusal.kind === "busy") this.#noteHolder(claim, refusal.holder);
+      // A retry that reads nothing comes soon, so its rivals wait from the first refusal on.
+      if (claim.isOnlyLocked ? claim.hasRivals : hadRivals) this.#hold(claim);
+      this.#noteAttempt(claim);
+    }
+    if (signature === undefined) return claims;
+    this.#refused.get(signature)?.();
+    const forget = () => this.#refused.delete(signature);
+    this.#refused.set(signature, this.#runtime.schedule(HOLD_MAX_MS, forget));
+    return claims;
+  }
+
+  /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
+  #concerning({ ranges, reads, rows = NO_ITEMS, writes }: ShardTransaction): readonly Claim[] {
+    if (this.#claims.size === 0) return NO_ITEMS;
+    let found: Set<Claim> | undefined;
+    const add = (key: string | undefined) => {
+      const claims = this.#claims.get(key);
+      if (claims !== undefined) for (const claim of claims) found = (found ?? new Set<Claim>()).add(claim);
     };
-    this.#claims = [...this.#current(), claim].sort((a, b) => a.since - b.since || a.token - b.token);
-    const youngest = this.#claims[CLAIMS_MAX];
-    if (youngest !== undefined) this.#remove((each) => each === youngest);
+    add(undefined);
+    if (ranges.length > 0) for (const key of this.#claims.keys()) add(key);
+    else for (const used of [reads, rows, writes]) for (const { key } of used) add(key);
+    return found === undefined ? NO_ITEMS : [...found].sort((a, b) => a.number - b.number);
+  }
+
+  /** Most conflicts do not repeat, and a claim with a signature makes each commit to its table cost more. */
+  #claimsOf(
+    id: TransactionId,
+    transaction: ShardTransaction,
+    key: Claim["key"],
+    signature: string | undefined,
+  ): Claim[] {
+    const signatures =
+      signature !== undefined && this.#refused.has(signature) ? [undefined, signature] : [undefined];
+    return signatures.map((each) => this.#claim(id, transaction, key, each));
+  }
+
+  #claim(
+    holder: TransactionId,
+    transaction: ShardTransaction,
+    key: Claim["key"],
+    signature: string | undefined,
+  ): Claim {
+    const [read, written] = [readOf(transaction, key), writtenOf(transaction, key)];
+    const indexKey = indexKeyOf({ key, read, written });
+    const claims = this.#claims.get(indexKey) ?? new Set();
+    for (const claim of claims) {
+      const isSame = claim.read === read && claim.written === written && typeof claim.key === typeof key;
+      if (isSame && claim.signature === signature && overlaps(claim.key, key))
+        return Object.assign(claim, { holder, key, transaction, locks: undefined });
+    }
+    const claim: Claim = {
+      number: this.#count++,
+      holder,
+      key,
+      read,
+      written,
+      signature,
+      transaction,
+      locks: undefined,
+      attemptedAt: undefined,
+      isOnlyLocked: read === NOTHING,
+      hasRivals: false,
+      prepared: undefined,
+      waiting: [],
+      cancelExpiry: () => {},
+    };
+    this.#claims.set(indexKey, claims.add(claim));
     return claim;
   }
 
-  #remove(isEnded: (claim: Claim) => boolean): void {
-    const ended = this.#claims.filter(isEnded);
-    if (ended.length > 0) this.#claims = this.#claims.filter((claim) => !ended.includes(claim));
-    for (const { waiting } of ended) for (const wake of waiting) wake();
+  #isPeer(transaction: ShardTransaction, { key, read, written, signature }: Claim): boolean {
+    if (writtenOf(transaction, key) < written || readOf(transaction, key) < read) return false;
+    return signature === undefined || signature === this.#signatureOf(transaction, key);
   }
 
-  /** What its client has stated, or else the time of the first of its attempts that this leader remembers. */
-  #ageOf({ id, request }: Certification): CommitTimestamp {
-    const claimed = this.#find(id.random)?.since;
-    return claimed ?? this.#losses.ageOf(id.random, this.#runtime.now()) ?? request.proposed;
+  /**
+   * The ranges that a transaction reads of a table, or else the rows that it uses. The rows that it finds in
+   * a range differ between its attempts. Undefined if it uses the whole table.
+   */
+  #signatureOf(transaction: ShardTransaction, key: Claim["key"]): string | undefined {
+    if (Math.max(readOf(transaction, key), writtenOf(transaction, key)) === WHOLE) return undefined;
+    const part = partOn(transaction, key, true);
+    const queries = part.rows!.flatMap(({ query }) => query || []);
+    if (queries.length > 0) return JSON.stringify([key, queries.sort()]);
+    const reads = part.rows!.map((read) => ({ ...read, rows: read.rows.slice(0, SIGNATURE_ROWS_MAX) }));
+    const { rowReads, rowWrites } = this.#footprintOf({ ...part, rows: reads });
+    const names = [rowReads, rowWrites].map((rows) =>
+      rows
+        .slice(0, SIGNATURE_ROWS_MAX)
+        .map(({ name }) => name)
+        .sort(),
+    );
+    return JSON.stringify([key, ...names]);
   }
 
-  /** All reads of a transaction, and its write of one key. Conflicts of its other writes may be resolved. */
-  #contested(transaction: ShardTransaction, key: Obstacle["key"]): LockFootprint {
-    const writes = transaction.writes
-      .filter((write) => write.key === key)
-      .map((write) => (canNameRows(transaction, write) ? write : ofWholeTable(write)));
-    return footprintOf({ ...transaction, writes }, this.#log.machine.versions);
-  }
-
-  /** A key of the claim that the transaction changes. */
-  #keyWritten({ locks }: Claim, transaction: ShardTransaction): Obstacle["key"] | undefined {
-    const keyIn = (write: Write) => {
-      const writing = { reads: NO_ITEMS, ranges: NO_ITEMS, writes: [write] };
-      return locks.obstacleTo(footprintOf(writing, this.#log.machine.versions))?.key;
-    };
-    for (const write of transaction.writes) {
-      const ofTable = keyIn(ofWholeTable(write));
-      const key = ofTable !== undefined && canNameRows(transaction, write) ? keyIn(write) : ofTable;
-      if (key !== undefined) return key;
+  #isRival(transaction: ShardTransaction, takesLocks: boolean, claim: Claim): boolean {
+    if (!takesLocks && claim.isOnlyLocked) return false;
+    const used = partOn(transaction, claim.key, takesLocks);
+    if (used.reads.length + used.ranges.length + used.rows!.length + used.writes.length === 0) return false;
+    if (claim.locks === undefined) {
+      claim.locks = new LockTable();
+      claim.locks.hold(claim.holder, this.#footprintOf(partOn(claim.transaction, claim.key, true)));
     }
-    return undefined;
+    return claim.locks.obstacleTo(this.#footprintOf(used)) !== undefined;
   }
 
-  #find(token: number, cause?: Claim["cause"]): Claim | undefined {
-    if (this.#claims.length === 0) return undefined;
-    return this.#current().find((claim) => claim.token === token && claim.cause === (cause ?? claim.cause));
+  #footprintOf(transaction: ShardTransaction): LockFootprint {
+    return estimatedFootprint(transaction, this.#log.machine.versions);
   }
 
-  #current(): readonly Claim[] {
+  #noteHolder(claim: Claim, holder: TransactionId): void {
+    const prepared = this.#log.machine.preparedAs(holder);
+    claim.hasRivals ||= prepared !== undefined && !this.#isPeer(prepared.transaction, claim);
+  }
+
+  #hold(claim: Claim): void {
+    if (!this.#held.has(claim)) this.#held.set(claim, this.#runtime.now() + HOLD_MAX_MS);
+  }
+
+  #noteAttempt(claim: Claim): void {
     const now = this.#runtime.now();
-    this.#claims = this.#claims.filter(({ until }) => until > now);
-    return this.#claims;
+    const lastMs = now - (claim.attemptedAt ?? now - (claim.isOnlyLocked ? SLACK_MS : HOLD_MAX_MS));
+    this.#expireAfter(claim, this.#held.has(claim) ? 2 * lastMs + SLACK_MS : HOLD_MAX_MS);
+    claim.attemptedAt = now;
+  }
+
+  #expireAfter(claim: Claim, milliseconds: number): void {
+    const leftMs = (this.#held.get(claim) ?? Number.POSITIVE_INFINITY) - this.#runtime.now();
+    claim.cancelExpiry();
+    claim.cancelExpiry = this.#runtime.schedule(Math.max(0, Math.min(milliseconds, leftMs)), () =>
+      this.#release(claim),
+    );
+  }
+
+  #release(claim: Claim): void {
+    const claims = this.#claims.get(indexKeyOf(claim));
+    if (claims?.delete(claim) && claims.size === 0) this.#claims.delete(indexKeyOf(claim));
+    this.#held.delete(claim);
+    claim.cancelExpiry();
+    for (const resolve of claim.waiting) resolve();
   }
 }
 
-function setEnd(claim: Claim, until: number): void {
-  claim.until = until;
-  for (const wake of claim.waiting) wake();
+/** Undefined for a range, and for a key that the claimant does not use, which makes everyone its peer. */
+function indexKeyOf({ key, read, written }: Pick<Claim, "key" | "read" | "written">): string | undefined {
+  return typeof key === "string" && read + written !== NOTHING ? key : undefined;
 }
 
-function locksOf(footprint: LockFootprint): LockTable {
-  const locks = new LockTable();
-  locks.hold(holderOfClaim(0, 0), footprint);
-  return locks;
+function readOf({ ranges, reads, rows = [] }: ShardTransaction, key: Claim["key"]): number {
+  if (ranges.some((range) => overlaps(range, key)) || reads.some((read) => read.key === key)) return WHOLE;
+  let widest = NOTHING;
+  for (const { key: table, query = "" } of rows)
+    if (table === key) widest = Math.max(widest, query === WHOLE_TABLE_QUERY ? WHOLE : query ? PART : ROWS);
+  return widest;
 }
 
-function hasReads({ ranges, reads, rows = NO_ITEMS }: ShardTransaction): boolean {
-  return ranges.length + reads.length + rows.length > 0;
+function writtenOf({ writes }: ShardTransaction, key: Claim["key"]): number {
+  const write = writes.find((each) => each.key === key);
+  return write === undefined ? NOTHING : WRITTEN[write.operation.kind];
 }
 
-/** Naming the rows of a large change would stop the leader, so that counts as a write of its table. */
-function canNameRows({ uploads }: ShardTransaction, write: Write): boolean {
-  return uploads === undefined && !isLargeChange(write);
+function partOn(transaction: ShardTransaction, key: Claim["key"], withReads: boolean): ShardTransaction {
+  const { ranges, reads, rows = [], writes } = transaction;
+  const isRead = (each: { readonly key: string }) => withReads && each.key === key;
+  return {
+    ...transaction,
+    reads: reads.filter(isRead),
+    ranges: ranges.filter((range) => withReads && overlaps(range, key)),
+    rows: rows.filter(isRead),
+    writes: writes.filter((write) => overlaps(write.key, key)),
+  };
 }
 
-function ofWholeTable(write: Write): Write {
-  return { ...write, operation: { kind: "ensure" } };
+function overlaps(a: string | KeyRange, b: string | KeyRange): boolean {
+  if (typeof a === "string") return typeof b === "string" ? a === b : contains(b, a);
+  return typeof b === "string" ? contains(a, b) : contains(a, b.low) || contains(b, a.low);
 }

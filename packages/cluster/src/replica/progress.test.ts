@@ -50,11 +50,11 @@ test("read committed ends although a writer of the table is always prepared", as
   expect(response.kind).toBe("read");
 });
 
-test("younger rivals of a commit that waits for locks are refused, and so keep no locks elsewhere", async () => {
+test("a rival that may have locks in another shard gives way, and one without locks waits", async () => {
   const { replica, runtime } = setUp();
   const results: unknown[] = [];
   const submit = (birth: number, participants: number[], operation: KeyOperation) => {
-    const times = { snapshot: NONE, proposed: birth as CommitTimestamp, observed: NONE };
+    const times = { snapshot: NONE, proposed: NONE, observed: NONE };
     const writes = [writeOf(operation)];
     const request = {
       isolation: "serializable",
@@ -64,18 +64,15 @@ test("younger rivals of a commit that waits for locks are refused, and so keep n
       readBack: [],
       writes,
     } as const;
-    const id = { birth, random: birth, home: 1 };
+    const id = { birth, random: 0, home: 1 };
     void replica
       .certify({ kind: "prepare", id, participants, request })!
       .then(({ kind }) => results.push([birth, kind]));
   };
   submit(50, [0, 1], merge(cities([50])));
-  await runtime.pass(1);
+  await runtime.pass(DEFAULT_TIMEOUTS.lockMs + 1);
   submit(51, [0, 1], change(cities([51])));
   submit(52, [0, 1, 2], change(cities([52])));
   await runtime.pass(DEFAULT_TIMEOUTS.lockMs + 1);
-  expect(results).toEqual([
-    [51, "refused"],
-    [52, "refused"],
-  ]);
+  expect(results).toEqual([[52, "refused"]]);
 });

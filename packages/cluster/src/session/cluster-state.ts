@@ -30,7 +30,6 @@ import type { PointRead, RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
-import type { CommitToken } from "./locks/commit-token.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
 import { hasReported, probeVersion, reportedVersion, versionOfOwner } from "./reported-versions.ts";
@@ -146,8 +145,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   refusal: "conflict" | "busy" | undefined = undefined;
   /** How long its commit has waited for the claims of other transactions, in milliseconds. */
   heldMs = 0;
-  /** That of its earlier attempts, or else the one that its commit has drawn. */
-  token: CommitToken | undefined = undefined;
+  /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
+  lockToken: number | undefined = undefined;
   /** Its own claim, if it has one (TX-56). */
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */

@@ -25,7 +25,6 @@ import type { Validation } from "../shard/validate.ts";
 import { isNearLimit } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { CommitToken } from "./locks/commit-token.ts";
 import { contentionOf } from "./locks/lock-names.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
@@ -130,8 +129,9 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     deadline ??= runtime.now() + MOVED_MS;
     const home = homeOf(tx, requests);
-    tx.token ??= new CommitToken(tx.host);
-    let id = tx.token.nextId(home);
+    const random = tx.claim?.token ?? tx.lockToken ?? tx.host.randomId();
+    tx.lockToken = undefined;
+    let id: TransactionId = { birth: tx.host.clock.next(), random, home };
     let result: CommitResult;
     try {
       result = await send(tx, id, requests, attempt);
@@ -140,7 +140,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
         attempt.pending = undefined;
         if ((await tx.claim?.renewAgainst(claim)) !== true) await waitForClaimRelease(tx, claim, attempt);
         deadline = runtime.now() + MOVED_MS;
-        id = tx.token.nextId(home);
+        id = { ...id, birth: tx.host.clock.next() };
         result = await send(tx, id, requests, attempt);
       }
     } catch (error) {

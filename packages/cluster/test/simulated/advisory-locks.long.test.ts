@@ -2,7 +2,6 @@
  * Tests transactions on all nodes that need the same keys. They use advisory locks (TX-33), even if nodes
  * that hold a lock are lost.
  */
-import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
@@ -88,14 +87,14 @@ describe("transactions that contend for the same keys", () => {
       ]);
     }));
 
-  test("TX-1 keep their token, and get a new id for each attempt under one lock", () =>
+  test("TX-1 get a new random id for each attempt under one lock", () =>
     inCluster({}, async (cluster) => {
       await cluster.until(() => cluster.leaderOf(0) !== undefined);
       const replica = cluster.node(cluster.leaderOf(0)!).replicaOf(0)!;
-      const ids: TransactionId[] = [];
+      const ids: number[] = [];
       const certify = replica.certify.bind(replica);
       replica.certify = (request) => {
-        ids.push(request.id);
+        ids.push(request.id.random);
         return certify(request);
       };
       const node = cluster.node(cluster.leaderOf(0)!);
@@ -107,9 +106,7 @@ describe("transactions that contend for the same keys", () => {
         tx.write(EVEN, batch(1));
       };
       await cluster.runtime.settle(node.session().transact(overtaken));
-      const tokens = new Set(ids.map(({ random }) => random));
-      // The third of the other writers sends its commit twice, because it meets a claim (TX-50).
-      expect([attempts, new Set(ids.map(formatTransactionId)).size, tokens.size]).toEqual([4, 8, 4]);
+      expect([attempts, new Set(ids).size]).toEqual([4, 7]);
     }));
 
   test("keep their locks and their order while the bodies are slower than a lease", () =>

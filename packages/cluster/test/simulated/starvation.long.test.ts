@@ -1,12 +1,11 @@
 // Tests that transactions end beside a stream of others on two shards, of which some are always prepared
 // (TX-50, TX-51).
 
-import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import type { ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
-import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const WRITERS = 12;
 const Seat = rowType(
@@ -56,7 +55,7 @@ const scan: Body = async (tx) => {
   for await (const _ of tx.scan({ from: EVEN, to: `${EVEN}0` }));
 };
 
-/** The number limits the attempts. */
+/** The number limits the attempts. Beside equally wide rivals, only those that meet locks make a claim. */
 const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["an index", oneWay, [index(EVEN)]],
   ["a write of the whole table", oneWay, [replace]],
@@ -92,91 +91,45 @@ const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["a table under read committed", oneWay, [(tx) => tx.read(EVEN)], "read-committed"],
 ];
 
-/** Like a client of an earlier release, it keeps a token only once it has requested a claim. */
-function sessionWithoutTokens(cluster: TestCluster): ClusterSession {
-  const { runtime } = cluster;
-  const { clock, coordinators, router } = cluster.node(1);
-  const claimed = new Set<number>();
-  const ask: typeof router.ask = (shard, message, ...rest) => {
-    if (message.kind === "claim") claimed.add(message.request.token);
-    return router.ask(shard, message, ...rest);
-  };
-  const coordinator: typeof coordinators = Object.create(coordinators);
-  coordinator.commit = (id, ...rest) => {
-    const random = claimed.has(id.random) ? id.random : Math.floor(runtime.random() * 2 ** 52);
-    return coordinators.commit({ ...id, random }, ...rest);
-  };
-  return new ClusterSession({ shards: { placement: router.placement, ask }, coordinator, clock, runtime });
-}
-
-/** @returns the most attempts of one body, and the longest time of a transaction of the stream */
-async function runBeside(
-  cluster: TestCluster,
-  session: ClusterSession,
-  stream: Stream,
-  bodies: readonly Body[],
-  isolation: IsolationLevel,
-  limitMs: number,
-) {
-  const { runtime } = cluster;
-  // The shards move to their preferred leaders at first, and a new leader has no claims.
-  await runtime.elapse(500);
-  const seat = { id: 100, seat: 100 };
-  await runtime.settle(
-    session.transact(
-      both(
-        ...[ODD, EVEN].map(
-          (key): Body =>
-            (tx) =>
-              tx.table(key, Seat).insert(seat),
-        ),
-      ),
-    ),
-  );
-  let [isOver, longestMs] = [false, 0];
-  const writers = Array.from({ length: WRITERS }, async (_, id) => {
-    const own = cluster.node(2 + (id % 2)).session();
-    while (!isOver) {
-      await runtime.sleep(runtime.random());
-      const begun = runtime.now();
-      await own.transact((tx) => stream(tx, id));
-      longestMs = Math.max(longestMs, runtime.now() - begun);
-    }
-  });
-  await runtime.elapse(50);
-  const attempts = bodies.map(async (body) => {
-    let count = 0;
-    await session.transact(
-      both(async () => count++, body),
-      { isolation },
-    );
-    return count;
-  });
-  const counts = await runtime.settle(Promise.all(attempts), limitMs);
-  isOver = true;
-  await runtime.settle(Promise.all(writers));
-  return { attempts: Math.max(...counts), longestMs };
-}
-
 test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable", attemptsMax = 5) =>
   inCluster({ isOnTime: true }, async (cluster) => {
+    const { runtime } = cluster;
     const session = cluster.node(1).session();
-    const { attempts, longestMs } = await runBeside(cluster, session, stream, bodies, isolation, 1000);
-    expect(attempts).toBeLessThanOrEqual(attemptsMax);
-    expect(longestMs).toBeLessThan(700);
-  }),
-);
-
-/** A commit that only waits for locks needs no token. One that conflicts requests a claim after a second. */
-test.each<[string, Stream, Body, number]>([
-  ["an index", oneWay, index(EVEN), 2],
-  ["a write of a row that all read", reading, async (tx) => seats(tx).update(100, { seat: 1 }), 2],
-  ["the deletion of a range", bothWays, (tx) => seats(tx).deleteRange({ to: [50] }), 25],
-])("without a token: %s", (_, stream, body, attemptsMax) =>
-  inCluster({ isOnTime: true }, async (cluster) => {
-    const session = sessionWithoutTokens(cluster);
-    const { attempts, longestMs } = await runBeside(cluster, session, stream, [body], "serializable", 2000);
-    expect(attempts).toBeLessThanOrEqual(attemptsMax);
+    const seat = { id: 100, seat: 100 };
+    await runtime.settle(
+      session.transact(
+        both(
+          ...[ODD, EVEN].map(
+            (key): Body =>
+              (tx) =>
+                tx.table(key, Seat).insert(seat),
+          ),
+        ),
+      ),
+    );
+    let [isOver, longestMs] = [false, 0];
+    const writers = Array.from({ length: WRITERS }, async (_, id) => {
+      const own = cluster.node(2 + (id % 2)).session();
+      while (!isOver) {
+        await runtime.sleep(runtime.random());
+        const begun = runtime.now();
+        await own.transact((tx) => stream(tx, id));
+        longestMs = Math.max(longestMs, runtime.now() - begun);
+      }
+    });
+    await runtime.elapse(50);
+    const attempts = bodies.map(async (body) => {
+      let count = 0;
+      await session.transact(
+        both(async () => count++, body),
+        { isolation },
+      );
+      return count;
+    });
+    const counts = await runtime.settle(Promise.all(attempts), 1000);
+    isOver = true;
+    await runtime.settle(Promise.all(writers));
+    expect(Math.max(...counts)).toBeLessThanOrEqual(attemptsMax);
     expect(longestMs).toBeLessThan(700);
   }),
 );

@@ -32,13 +32,14 @@ export class AdvisoryLockClient {
   readonly #host: SessionHost;
   readonly #token: number;
   readonly #since: CommitTimestamp;
+  #isTokenUsed = false;
   /** The lock that the transaction holds or waits for. */
   #request: AdvisoryLockRequest | undefined = undefined;
   #cancelRenewal: (() => void) | undefined = undefined;
 
-  constructor(host: SessionHost, token: number) {
+  constructor(host: SessionHost) {
     this.#host = host;
-    this.#token = token;
+    this.#token = host.randomId();
     this.#since = host.clock.next();
   }
 
@@ -66,6 +67,13 @@ export class AdvisoryLockClient {
       const wasQueued = isGranted === false && runtime.now() - sentAt >= QUEUED_MS;
       if (!wasQueued || runtime.now() >= deadline) return response;
     }
+  }
+
+  /** Undefined after the first call. A clock may be set back, so no two ids may have the same random part. */
+  tokenForId(): number | undefined {
+    if (this.#isTokenUsed) return undefined;
+    this.#isTokenUsed = true;
+    return this.#token;
   }
 
   /** Releases the lock. */

@@ -4,34 +4,44 @@
  * attempt used, from the leader of each shard. Without a claim the next attempt starts anyway.
  */
 import type { TransactionId } from "@khonsu/2pc";
-import type { KeyRange } from "@khonsu/core/isolation";
+import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { scanPlan } from "@khonsu/core/transactions";
-import { type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
+import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
 import type { Validation } from "../../shard/validate.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import type { ClaimPlan, FailedAttempt } from "../retry-policy.ts";
 import type { SessionHost } from "../session-host.ts";
 import { onlyRowsOf } from "../write-intent.ts";
 
+/** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
+const CONFLICTS_MIN = 2;
+const STARVED_MS = 1000;
+/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims tables. */
+const EXACT_CLAIMS_MAX = 2;
+/** After this many it also claims a prefix, which stops unrelated writers. Hot rows alone need fewer. */
+const CLAIMS_WITHOUT_PREFIX_MAX = 5;
 /** For more rows in one shard it claims their tables too, so that the leader does not stop to lock each. */
 const ROWS_MAX = 4096;
+/** A claim lasts this long beyond twice the last attempt, in milliseconds. */
+const SLACK_MS = 500;
+/**
+ * A transaction requests no further claim after it has outlasted this many, or has had claims for this long.
+ * Its body may be waiting for one of the writers that it holds back.
+ */
+const OUTLASTED_CLAIMS_MAX = 2;
+const CLAIMED_MAX_MS = 2 * CLAIM_MAX_MS;
 
 type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
-
-interface Claimant extends Pick<ClaimRequest, "token" | "since"> {
-  /** The last release in each shard. It would end a claim that overtook it, because both have one token. */
-  readonly releases: Map<number, Promise<void>>;
-}
 
 const NOTHING: Claimed = { keys: [], ranges: [], rows: [] };
 
 /** The claim of one attempt, in all shards. */
 class Claim implements OwnClaim {
+  readonly token: number;
   readonly holdMs: number;
   readonly requestedAt: number;
   readonly #host: SessionHost;
-  readonly #claimant: Claimant;
+  readonly #since: CommitTimestamp;
   /** The last request to each shard. None rejects. */
   readonly #requests = new Map<number, { readonly claimed: Claimed; readonly sent: Promise<void> }>();
   /** The shards and tokens of the other claims that have refused the commit. */
@@ -40,11 +50,12 @@ class Claim implements OwnClaim {
   #grantedAt = 0;
   #isReleased = false;
 
-  constructor(host: SessionHost, claimant: Claimant, holdMs: number) {
+  constructor(host: SessionHost, since: CommitTimestamp, holdMs: number) {
+    this.token = host.randomId();
     this.holdMs = holdMs;
     this.requestedAt = host.runtime.now();
     this.#host = host;
-    this.#claimant = claimant;
+    this.#since = since;
   }
 
   async take(claims: ReadonlyMap<number, Claimed>): Promise<void> {
@@ -53,9 +64,7 @@ class Claim implements OwnClaim {
   }
 
   #request(shard: number, claimed: Claimed, holdMs = this.holdMs): Promise<void> {
-    const { releases, since, token } = this.#claimant;
-    const send = () => this.#send(shard, { token, since, holdMs, ...claimed });
-    const sent = releases.get(shard)?.then(send) ?? send();
+    const sent = this.#send(shard, { token: this.token, since: this.#since, holdMs, ...claimed });
     this.#requests.set(shard, { claimed, sent });
     return sent;
   }
@@ -73,11 +82,8 @@ class Claim implements OwnClaim {
   /** A release that overtook its request would have no effect. */
   release(): void {
     this.#isReleased = true;
-    const { releases, token } = this.#claimant;
-    for (const [shard, { sent }] of this.#requests) {
-      const released = sent.then(() => this.#send(shard, releaseOf(token)));
-      releases.set(shard, released);
-    }
+    for (const [shard, { sent }] of this.#requests)
+      void sent.then(() => this.#send(shard, releaseOf(this.token)));
   }
 
   async #send(shard: number, request: ClaimRequest): Promise<void> {
@@ -92,7 +98,13 @@ class Claim implements OwnClaim {
 
 export class ClaimClient {
   readonly #host: SessionHost;
-  readonly #claimant: Claimant;
+  readonly #since: CommitTimestamp;
+  readonly #firstConflictAt: number;
+  #conflicts = 0;
+  #failedClaims = 0;
+  #outlastedClaims = 0;
+  #claimedMs = 0;
+  #attemptMs = 0;
   #current: Claim | undefined = undefined;
   /** The keys for which the last claim was made. */
   #keys: ReadonlySet<string> | undefined = undefined;
@@ -100,9 +112,10 @@ export class ClaimClient {
   #varyingPrefix: string | undefined = undefined;
 
   /** Called at the first conflict. */
-  constructor(host: SessionHost, token: number) {
+  constructor(host: SessionHost) {
     this.#host = host;
-    this.#claimant = { token, since: host.clock.next(), releases: new Map() };
+    this.#since = host.clock.next();
+    this.#firstConflictAt = host.runtime.now();
   }
 
   /** That of the current attempt. */
@@ -110,12 +123,37 @@ export class ClaimClient {
     return this.#current;
   }
 
+  /** Whether the next attempt needs a claim, and is likely to commit with one. */
+  get isWanted(): boolean {
+    const isStarving =
+      this.#conflicts >= CONFLICTS_MIN && this.#host.runtime.now() - this.#firstConflictAt >= STARVED_MS;
+    const isFutile = this.#outlastedClaims >= OUTLASTED_CLAIMS_MAX || this.#claimedMs >= CLAIMED_MAX_MS;
+    return isStarving && !isFutile && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
+  }
+
+  /**
+   * Called for an attempt that has lost to another transaction, before `end`.
+   *
+   * @param refusal "invalid" if it has failed a validation before its commit
+   */
+  noteConflict(attemptMs: number, refusal: ClusterState["refusal"] | "invalid" = "conflict"): void {
+    this.#conflicts++;
+    // Only an attempt that reaches certification shows how long a complete one takes.
+    const isEarly = refusal !== "conflict" && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
+    this.#attemptMs = isEarly ? Math.max(this.#attemptMs, attemptMs) : attemptMs;
+    if (this.#current === undefined) return;
+    if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
+    // A wider claim would not remove a lock that is already there.
+    else if (refusal !== "busy") this.#failedClaims++;
+  }
+
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */
-  take(former: ClusterState, { holdMs, scope }: ClaimPlan): Promise<void> {
-    this.#current = new Claim(this.#host, this.#claimant, holdMs);
+  take(former: ClusterState): Promise<void> {
+    const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
+    this.#current = new Claim(this.#host, this.#since, holdMs);
     this.#noteKeys(former);
-    const prefix = scope === "prefix" ? this.#varyingPrefix : undefined;
-    return this.#current.take(claimsOf(former, scope !== "rows", prefix));
+    const prefix = this.#failedClaims < CLAIMS_WITHOUT_PREFIX_MAX ? undefined : this.#varyingPrefix;
+    return this.#current.take(claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX, prefix));
   }
 
   #noteKeys(state: ClusterState): void {
@@ -127,14 +165,13 @@ export class ClaimClient {
     this.#keys = keys;
   }
 
-  /** Releases the claim, if there is one, and returns how much of its time it has used. */
-  end(): FailedAttempt["claim"] {
+  /** Releases the claim. */
+  end(): void {
     const claim = this.#current;
-    if (claim === undefined) return undefined;
+    if (claim === undefined) return;
+    this.#claimedMs += Math.min(claim.holdMs, this.#host.runtime.now() - claim.requestedAt);
     this.#current = undefined;
     claim.release();
-    const { holdMs, requestedAt } = claim;
-    return { holdMs, usedMs: Math.min(holdMs, this.#host.runtime.now() - requestedAt) };
   }
 }
 
