@@ -8,9 +8,10 @@ import { type Runtime, systemRuntime } from "@khonsu/core";
 /** The returned function cancels the call of `run`. */
 export type NextTurn = (run: () => void) => () => void;
 
-/** Only Node's ports have `ref` and `unref`. */
+/** Only Node's ports have `on`, `ref` and `unref`. */
 interface Port {
   onmessage?: (() => void) | null;
+  on?(type: "message", listener: () => void): void;
   ref?(): void;
   unref?(): void;
 }
@@ -33,7 +34,10 @@ class MessageScheduler {
   constructor() {
     for (const channel of this.#channels) {
       const port = channel.port1 as Port;
-      port.onmessage = () => this.#run(port);
+      const listener = () => this.#run(port);
+      // For `onmessage` Node would load its HTTP client, which has the class of the events.
+      if (port.on === undefined) port.onmessage = listener;
+      else port.on("message", listener);
       port.unref?.();
     }
   }

@@ -202,3 +202,20 @@ test("under fake timers, calls end and the subscriptions of their client show th
   expect(await Promise.all([ann.add(1), ann.perform(0), ann.add(2)])).toEqual([1, undefined, 3]);
   expect(seen.at(-1)).toBe(3);
 });
+
+test("a timer that a test runner has discarded does not stop the subscriptions of later tests", async () => {
+  const watchAndAdd = async () => {
+    const db = await Khonsu.open();
+    onTestFinished(() => db.close());
+    const [running, seen] = [await startApp(bank(), db), [] as unknown[]];
+    await new Promise((resolve) =>
+      running.as({ id: "ann" }).balance.subscribe(undefined, ({ data }) => resolve(seen.push(data))),
+    );
+    await running.as({ id: "ann" }).add(1);
+    return seen;
+  };
+  vi.useFakeTimers();
+  await watchAndAdd().finally(() => vi.useRealTimers());
+  const seen = await watchAndAdd();
+  await expect.poll(() => seen).toEqual([0, 1]);
+});
