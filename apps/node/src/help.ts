@@ -56,7 +56,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
   },
   call: {
     summary: "calls a function of the app that the nodes run",
-    examples: [`khonsu call greet '{"name": "Ada"}'`, "khonsu call myTickets --as ann"],
+    examples: [`khonsu call greet '{"name": "Ada"}'`, `khonsu call greet '{"name": "Ada"}' --as ada`],
   },
   import: {
     summary: "loads files as one table, or split into many keys",
