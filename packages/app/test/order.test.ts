@@ -3,11 +3,12 @@
 import { KhonsuError } from "@khonsu/core";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
+import { newCallId } from "../src/call-id.ts";
 import { type AppLimits, type AppStore, app } from "../src/index.ts";
 import { ClientOrder, OUT_OF_ORDER, UNAVAILABLE } from "../src/internal.ts";
 import { ReceivedPositions } from "../src/order/received-positions.ts";
 import { Account, add, type Body, bank, type Context } from "./bank.ts";
-import { cluster, embedded, resultsOf, STORES, start, type TestStore } from "./stores.ts";
+import { cluster, embedded, resultsOf, STORES, start, type TestStore, wallClockOf } from "./stores.ts";
 
 /** Its result is its position among the calls that were applied. */
 const count = (context: Pick<Context, "tables">) => add(context, "count", 1);
@@ -143,4 +144,24 @@ test("a leader remembers the position of a forwarded call until that has ended",
   for (const id of ["a", "b", "c"])
     await subject.runtime.elapse(6000).then(() => positions.add(id, undefined));
   expect(["waits", "ended"].map((id) => positions.add("next", id) !== undefined)).toEqual([true, false]);
+});
+
+test("a call does not overtake a predecessor in its batch whose id has expired", async () => {
+  await using subject = await embedded();
+  const { runtime } = subject;
+  const { running } = await start(bank(count), subject, { retentionMs: 600 });
+  const order = new ClientOrder(runtime, { isResent: true });
+  const send = async (id: string) => {
+    const position = order.add("accounts");
+    const reply = await running.serve(
+      { name: "perform", args: "0", caller: { kind: "anonymous" }, id },
+      position,
+    );
+    order.end("accounts", position, reply);
+    return reply;
+  };
+  const [old, fresh] = [newCallId(wallClockOf(subject)), () => newCallId(wallClockOf(subject))];
+  for (const _ of [1, 2]) await runtime.settle(send(fresh())).then(() => runtime.elapse(800));
+  const replies = await runtime.settle(Promise.all([send(old), send(fresh())]));
+  expect(replies).toEqual([expect.stringContaining("KHONSU_OUTCOME_EXPIRED"), OUT_OF_ORDER]);
 });

@@ -1,6 +1,6 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
-import { errorReply } from "../reply.ts";
+import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
 import { type Call, failureReply } from "./call.ts";
 import { CallScope } from "./call-scope.ts";
@@ -69,7 +69,9 @@ export async function runBatch(
       }
     }
     if (reply === undefined && key !== undefined) outcomes.reserve(key);
-    if (reply !== undefined && call.position !== undefined) call.position.includedIn = replies;
+    // AP-24: a call whose id has expired is sent again with a new one, so its successors must not run.
+    if (reply !== undefined && call.position !== undefined && !mayBeResent(errorCodeOf(reply)))
+      call.position.includedIn = replies;
     replies.push(reply ?? ALONE);
     bytes += reply?.length ?? 0;
     if (bytes >= limits.batchBytesMax || runtime.now() >= endsAt) break;
