@@ -84,7 +84,7 @@ test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
-    ...["rules", "prefetch", "starvation.long", "large-entries.long"].map(
+    ...["rules", "prefetch", "starvation.slow", "large-entries.long"].map(
       (name) => `${PACKAGE}test/simulated/${name}.test.ts`,
     ),
   ];

@@ -1,5 +1,5 @@
 /**
- * The process that `acceptor-crash.long.test.ts` kills while it writes to acceptor logs. Each write accepts
+ * The process that `acceptor-crash.slow.test.ts` kills while it writes to acceptor logs. Each write accepts
  * and decides one slot of a group. Every tenth write makes a checkpoint current and trims the log; every
  * other checkpoint gets a file. The process prints "open", and then the group and slot of each acknowledged
  * write.

@@ -6,12 +6,12 @@ import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mu
 const source = (file: string) => `packages/core/src/${file}`;
 const inCore = (file: string, name?: string) => testTrial("core", file, name);
 
-const REVISIONS = inCore("test/revisions.long.test.ts", "index entries (seed 0)");
-const LATE_CHANGES = inCore("test/revisions.long.test.ts", "no revision that existed (seed 0)");
-const SERIAL_ORDER = inCore("test/row-schedules.long.test.ts", "a serial order");
-const TURNOVER = inCore("test/row-turnover.long.test.ts", "match a model, with the seed 1");
+const REVISIONS = inCore("test/revisions.slow.test.ts", "index entries (seed 0)");
+const LATE_CHANGES = inCore("test/revisions.slow.test.ts", "no revision that existed (seed 0)");
+const SERIAL_ORDER = inCore("test/row-schedules.slow.test.ts", "a serial order");
+const TURNOVER = inCore("test/row-turnover.slow.test.ts", "match a model, with the seed 1");
 const SNAPSHOTS = inCore("test/undo-log.test.ts", "snapshots of 40 rows");
-const REPLAY = inCore("test/table-history.long.test.ts", "a watch replays the last 1 commits");
+const REPLAY = inCore("test/table-history.slow.test.ts", "a watch replays the last 1 commits");
 
 const mutants: readonly Mutant[] = [
   {
@@ -48,7 +48,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "revision-reuses-consecutive-id",
-    trial: inCore("test/revisions.long.test.ts", "the id of one in another branch"),
+    trial: inCore("test/revisions.slow.test.ts", "the id of one in another branch"),
     description: "A row that gets the id of one in another branch is found by the key of that.",
     file: source("engine/indexes/row-index.ts"),
     search: "this.truncate(this.#rows.nextRowId);",
@@ -216,7 +216,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-2-replaced-table-stays-cached",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "Transactions keep finding the version of a table that was replaced.",
     file: source("isolation/transaction-manager.ts"),
     search: "if (old === this.#lastTable) this.#lastTable = undefined;",
@@ -224,7 +224,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-8-unlisted-snapshot-overlooked",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "A version is reused although the newest snapshot sees it.",
     file: source("isolation/open-transactions.ts"),
     search: "const newest = this.#unlisted.readers > 0 ? this.#unlisted : this.#newest;",
@@ -248,7 +248,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-11-row-read-time-forgotten",
-    trial: inCore("test/row-schedules.long.test.ts", "under read committed"),
+    trial: inCore("test/row-schedules.slow.test.ts", "under read committed"),
     description: "Under read committed, a row write is not based on the read of that row.",
     file: source("row-api/open-table.ts"),
     search: "noteRowRead(state, table.name, keyColumn, key, isLookup || mayBeOwn);",
@@ -264,7 +264,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "is-2-snapshot-reads-newest-table",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "An old snapshot reads the newest rows of a whole table.",
     file: source("engine/table.ts"),
     search: "if (this.timestamp <= snapshot) return this.rows;",
@@ -280,7 +280,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-view-follows-commits",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "A view of a commit shows the cells that later commits have written.",
     file: source("engine/undo/later-changes.ts"),
     search: "summaries.filter(({ oldRows }) => oldRows.size > 0);",
@@ -288,7 +288,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-summary-keeps-later-cell",
-    trial: inCore("test/table-history.long.test.ts", "a backlog read from its oldest event"),
+    trial: inCore("test/table-history.slow.test.ts", "a backlog read from its oldest event"),
     description: "A view shows a cell as it was before its last change, not before its first.",
     file: source("engine/undo/later-changes.ts"),
     search: "oldRows.set(rowId, merged(oldRows.get(rowId), cells));",
@@ -304,7 +304,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-16-run-spans-a-gap",
-    trial: inCore("test/table-history.long.test.ts", "a commit has changed nothing"),
+    trial: inCore("test/table-history.slow.test.ts", "a commit has changed nothing"),
     description: "The history reports a write for a commit that has made none.",
     file: source("store/publication.ts"),
     search: "timestamp === segment.last + 1 &&",
@@ -352,7 +352,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "recent-key-of-another-table",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "A text key leads to the row id that it has in another table.",
     file: source("engine/indexes/row-index.ts"),
     search: "known.foundBy === this.#id &&",
@@ -360,7 +360,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "recent-key-outlives-its-row",
-    trial: inCore("test/previous-engine.long.test.ts"),
+    trial: inCore("test/previous-engine.slow.test.ts"),
     description: "A text key still leads to its row after the row was deleted.",
     file: source("engine/indexes/row-index.ts"),
     search: "if (known.foundBy === this.#id && this.#rows.has(known.rowId)) return known.rowId;",
@@ -400,7 +400,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-rounded-values-equal",
-    trial: inCore("test/engine-indexes.long.test.ts", "never decrease"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "never decrease"),
     description: "Different values that round alike are ordered by the next column.",
     file: source("engine/indexes/abbreviated-key.ts"),
     search: "if (first === exact)",
@@ -408,7 +408,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-negative-distances-reversed",
-    trial: inCore("test/engine-indexes.long.test.ts", "never decrease"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "never decrease"),
     description: "Entries before the base of their leaf sort in reverse.",
     file: source("engine/indexes/abbreviated-key.ts"),
     search: "bits ^ ((bits >> 31) >>> 1)",
@@ -416,7 +416,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-split-loses-base",
-    trial: inCore("test/engine-indexes.long.test.ts", "sorted array"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "sorted array"),
     description: "The keys of a new leaf refer to another base.",
     file: source("engine/indexes/btree.ts"),
     search: "if (nodes.hasKeys) nodes.copyBase(node, right);",
@@ -424,7 +424,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-key-from-old-cells",
-    trial: inCore("test/engine-indexes.long.test.ts", "sorted array"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "sorted array"),
     description: "A split abbreviates a moved entry from the old cells of its row.",
     file: source("engine/indexes/btree.ts"),
     search: "if (leaves.targets[slot] !== rowId) this",
@@ -432,7 +432,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-never-summarized",
-    trial: inCore("test/undo-summary.long.test.ts", "an idle writer under serializable"),
+    trial: inCore("test/undo-summary.slow.test.ts", "an idle writer under serializable"),
     description: "An idle writer keeps every insert and deletion.",
     file: source("engine/undo/undo-pruning.ts"),
     search: "timestamp < exactFrom &&",
@@ -440,7 +440,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-write-not-suspected",
-    trial: inCore("test/undo-summary.long.test.ts", "misses no conflict"),
+    trial: inCore("test/undo-summary.slow.test.ts", "misses no conflict"),
     description: "A write misses a row that has come and gone.",
     file: source("transaction/transaction-state.ts"),
     search: "if (!table.suspectsWrite(key, baseline)) return false;",
@@ -448,7 +448,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-suspicion-drops-row",
-    trial: inCore("test/undo-summary.long.test.ts", "ignore drops no row"),
+    trial: inCore("test/undo-summary.slow.test.ts", "ignore drops no row"),
     description: "A row is ignored for a write that did not happen.",
     file: source("transaction/transaction-state.ts"),
     search: 'if (onConflict === "ignore") throw writeConflict(table.name, key);',
@@ -456,7 +456,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-reads-not-suspected",
-    trial: inCore("test/undo-summary.long.test.ts", "a pivot is found"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a pivot is found"),
     description: "A writer with outdated reads ignores the summary.",
     file: source("isolation/dangerous-structure.ts"),
     search: "ranges, visit, true);",
@@ -464,7 +464,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-pivot-forgotten",
-    trial: inCore("test/undo-summary.long.test.ts", "a summarized pivot"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a summarized pivot"),
     description: "The summary forgets the out-conflicts of its commits.",
     file: source("engine/undo/undo-summary.ts"),
     search: "if (earliestOut !== 0)",
@@ -472,7 +472,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-pivot-hidden-from-reader",
-    trial: inCore("test/undo-summary.long.test.ts", "a summarized pivot"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a summarized pivot"),
     description: "A commit that must abort a reader is summarized.",
     file: source("engine/undo/undo-pruning.ts"),
     search: "earliestOut === 0 || earliestOut > snapshot",
@@ -480,7 +480,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-retry-misses-change",
-    trial: inCore("test/undo-summary.long.test.ts", "retry notices"),
+    trial: inCore("test/undo-summary.slow.test.ts", "retry notices"),
     description: "Under read committed, retry waits for a change that has happened.",
     file: source("isolation/dangerous-structure.ts"),
     search: "withSummaries = transaction.isReadCommitted",
@@ -488,7 +488,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-own-entries-outdated",
-    trial: inCore("test/undo-summary.long.test.ts", "a count notices"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a count notices"),
     description: "A count subtracts a row that was deleted meanwhile.",
     file: source("engine/own-entries.ts"),
     search: "isSummarized ? buffer!.rows : ",
@@ -496,7 +496,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-slow-writer-starves",
-    trial: inCore("test/undo-summary.long.test.ts", "a slow transaction"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a slow transaction"),
     description: "The summary aborts each attempt of a slow transaction.",
     file: source("engine/undo/undo-log.ts"),
     search: "2 * (this.lastChange - snapshot)",
@@ -504,7 +504,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-19-freed-value-forgotten",
-    trial: inCore("test/undo-summary.long.test.ts", "a slow transaction"),
+    trial: inCore("test/undo-summary.slow.test.ts", "a slow transaction"),
     description: "A writer with outdated reads takes a unique value that a summarized commit may have freed.",
     file: source("engine/row-buffer.ts"),
     search: "return table.log.suspectsConflict(snapshot);",
@@ -560,7 +560,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "patches-copied-in-reverse",
-    trial: inCore("test/whole-reads.long.test.ts"),
+    trial: inCore("test/whole-reads.slow.test.ts"),
     description: "A column that becomes writable gets the oldest write of each cell.",
     file: source("engine/rows/patched-column.ts"),
     search: "let i = this.#slots.length - 1; i >= 0; i--",
@@ -568,7 +568,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "slice-includes-patch",
-    trial: inCore("test/whole-reads.long.test.ts"),
+    trial: inCore("test/whole-reads.slow.test.ts"),
     description: "A slice of wide rows has the old cell of a changed row.",
     file: source("engine/rows/chunk.ts"),
     search: "slot >= start && slot < start + numRows",
@@ -576,7 +576,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-21-refusal-is-no-read",
-    trial: inCore("test/serial-orders.long.test.ts"),
+    trial: inCore("test/serial-orders.slow.test.ts"),
     description: "A refused call records no read.",
     file: source("transaction/reads.ts"),
     search: "if (isRefusal(error)) noteDependency(state, key, hasCheckedRows);",
@@ -584,7 +584,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-21-refusal-reads-no-rows",
-    trial: inCore("test/serial-orders.long.test.ts"),
+    trial: inCore("test/serial-orders.slow.test.ts"),
     description: "A definition that is refused for a null reads only the columns.",
     file: source("row-api/definition-writes.ts"),
     search: "error, true)",
@@ -608,7 +608,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-22-cache-outlives-late-decision",
-    trial: inCore("test/revisions.long.test.ts", "what an old revision has cached"),
+    trial: inCore("test/revisions.slow.test.ts", "what an old revision has cached"),
     description: "The caches of snapshots stay when a late decision renumbers the commits.",
     file: source("engine/undo/undo-log.ts"),
     search: "    this.#caches = undefined;\n",
@@ -616,7 +616,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "validity-offset-dropped",
-    trial: inCore("test/whole-reads.long.test.ts"),
+    trial: inCore("test/whole-reads.slow.test.ts"),
     description: "A chunk reads the nulls of the first chunk.",
     file: source("engine/rows/column.ts"),
     search: "this.firstBit = data.offset | 0;",
@@ -625,7 +625,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "restored-row-read-from-later-range",
     description: "A whole read assumes that the slots of a changed column follow the order of the rows.",
-    trial: inCore("test/whole-reads.long.test.ts"),
+    trial: inCore("test/whole-reads.slow.test.ts"),
     file: "packages/core/src/arrow/ranges.ts",
     search: "    if (start < cursor.firstRow) cursor.index = cursor.firstRow = 0;\n",
     replace: "",
@@ -640,7 +640,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-6-freed-value-ignored",
-    trial: inCore("test/unique-schedules.long.test.ts"),
+    trial: inCore("test/unique-schedules.slow.test.ts"),
     description: "A transaction with outdated reads takes a unique value that a concurrent commit has freed.",
     file: source("engine/row-buffer.ts"),
     search: 'lookup, "before", snapshot',
@@ -648,7 +648,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-20-index-of-newer-table",
-    trial: testTrial("threads", "test/wide-batches.long.test.ts", "another commit"),
+    trial: testTrial("threads", "test/wide-batches.slow.test.ts", "another commit"),
     description: "An index that was added before the commit lacks the wide cells.",
     file: source("engine/row-buffer.ts"),
     search: "isSameTable && rows[0]",
@@ -656,7 +656,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-20-undo-lacks-wide-cell",
-    trial: testTrial("threads", "test/wide-batches.long.test.ts", "seed 1"),
+    trial: testTrial("threads", "test/wide-batches.slow.test.ts", "seed 1"),
     description: "An older snapshot sees the wide cells of an upsert.",
     file: source("engine/wide-run.ts"),
     search: "if (before !== undefined)",
@@ -664,7 +664,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-20-garbage-kept",
-    trial: testTrial("threads", "test/wide-batches.long.test.ts", "mostly replaced"),
+    trial: testTrial("threads", "test/wide-batches.slow.test.ts", "mostly replaced"),
     description: "One row keeps its whole batch in memory.",
     file: source("engine/rows/segmented-column.ts"),
     search: " || isMostlyGarbage(segments)",
@@ -672,7 +672,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-moved-keys-stay",
-    trial: inCore("test/engine-indexes.long.test.ts", "leaves full"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "leaves full"),
     description: "Entries that move to another leaf keep the keys of their old base.",
     file: source("engine/indexes/btree.ts"),
     search: "!leaves.haveSameBase(leaf, neighbour)",
@@ -680,7 +680,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "leaves-always-split",
-    trial: inCore("test/engine-indexes.long.test.ts", "leaves full"),
+    trial: inCore("test/engine-indexes.slow.test.ts", "leaves full"),
     description: "A tree is half empty after its leaves have filled.",
     file: source("engine/indexes/btree.ts"),
     search: "count < REDISTRIBUTED_MIN",

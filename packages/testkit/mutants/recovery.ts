@@ -8,21 +8,21 @@ const paxos = (file: string) => `packages/paxos/src/${file}`;
 const inCluster = (file: string, name?: string) => testTrial("cluster", file, name);
 
 const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
-const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.long.test.ts", "contend for the same keys");
+const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.slow.test.ts", "contend for the same keys");
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
-const REPLAYING = inCluster("test/simulated/rescue.long.test.ts", "TX-46: reads no copy in the source");
-const PARTIAL_COMMITS = inCluster("test/simulated/rescue.long.test.ts", "every partial commit (seed 2,");
+const REPLAYING = inCluster("test/simulated/rescue.slow.test.ts", "TX-46: reads no copy in the source");
+const PARTIAL_COMMITS = inCluster("test/simulated/rescue.slow.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/snapshots/rescue-report.test.ts");
 const PROGRESS = inCluster("src/replica/progress.test.ts");
 const CLAIMS = inCluster("src/replica/requested-claims.test.ts");
-const CERTIFIED = inCluster("test/simulated/certified-snapshot.long.test.ts");
-const ENDINGS = "test/simulated/slow-endings.long.test.ts";
+const CERTIFIED = inCluster("test/simulated/certified-snapshot.slow.test.ts");
+const ENDINGS = "test/simulated/slow-endings.slow.test.ts";
 const NEWER_KEYS = inCluster("src/shard/versions.test.ts");
-const SLOW = "test/simulated/slow-transactions.long.test.ts";
-const STARVATION = "test/simulated/starvation.long.test.ts";
+const SLOW = "test/simulated/slow-transactions.slow.test.ts";
+const STARVATION = "test/simulated/starvation.slow.test.ts";
 const LARGE_ENTRIES = "test/simulated/large-entries.long.test.ts";
-const COPY_MEMORY = "test/simulated/migration-memory.long.test.ts";
-const TAKEOVER = inCluster("src/replica/sliced-apply.long.test.ts", "TB-15: a commit takes over the index");
+const COPY_MEMORY = "test/simulated/migration-memory.slow.test.ts";
+const TAKEOVER = inCluster("src/replica/sliced-apply.slow.test.ts", "TB-15: a commit takes over the index");
 
 const mutants: readonly Mutant[] = [
   {
@@ -67,7 +67,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-21-never-one-range",
-    trial: inCluster("test/simulated/certified-snapshot.long.test.ts", "four busy ranges"),
+    trial: inCluster("test/simulated/certified-snapshot.slow.test.ts", "four busy ranges"),
     description: "Busy ranges are certified one by one, however often that fails.",
     file: cluster("session/snapshots/certified-snapshot.ts"),
     search: "attempt > NARROW_ATTEMPTS_MAX",
@@ -213,7 +213,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tx-47-no-lease",
     trial: inCluster(
-      "test/simulated/rescue.long.test.ts",
+      "test/simulated/rescue.slow.test.ts",
       "keeps its snapshot while the working shards continue",
     ),
     description: "The working shards purge the snapshot of a rescue.",
@@ -407,7 +407,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-vote-in-place",
-    trial: inCluster("src/replica/sliced-apply.long.test.ts", "a vote changes no rows in place"),
+    trial: inCluster("src/replica/sliced-apply.slow.test.ts", "a vote changes no rows in place"),
     description: "A vote makes its changes in the table that other commits change too.",
     file: cluster("shard/state-machine.ts"),
     search: 'this.#precomputing(request, command.kind === "commit")',

@@ -11,13 +11,13 @@ const SAME_ROW = inShard("rows.test.ts", "TX-37");
 const WHOLE_TABLE = inShard("rows.test.ts", "a whole-table write conflicts with every row");
 const WAITING_READ = inShard("rows.test.ts", "a read waits only for");
 const PREPARED_ROWS = inShard("rows.test.ts", "prepared rows are visible");
-const AGREEMENT = inShard("tables/tables.long.test.ts", "TX-41");
-const CHUNK_SIZES = inShard("tables/tables.long.test.ts", "TX-42");
+const AGREEMENT = inShard("tables/tables.slow.test.ts", "TX-41");
+const CHUNK_SIZES = inShard("tables/tables.slow.test.ts", "TX-42");
 const CHUNK_LIST = inShard("values/chunk-list.test.ts");
 const MIXED_ROWS = inShard("tables/mixed-rows.test.ts");
-const RECORDS = inShard("records.long.test.ts");
+const RECORDS = inShard("records.slow.test.ts");
 const IN_PLACE = inShard(
-  "values/table-version.long.test.ts",
+  "values/table-version.slow.test.ts",
   "no verdict, hash or read shows the difference",
 );
 
@@ -106,7 +106,7 @@ const mutants: readonly Mutant[] = [
     name: "tx-40-prepared-rows-not-counted",
     trial: vitestTrial(2, {
       root: "cluster",
-      args: "src/shard/tables/tables.long.test.ts -t 32-bit",
+      args: "src/shard/tables/tables.slow.test.ts -t 32-bit",
       isLong: true,
     }),
     description: "A vote does not keep room for the rows of prepared transactions.",
@@ -320,7 +320,7 @@ export const rowsMutants: MutantSuite = {
   packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring"],
   trial: vitestTrial(10, {
     root: "cluster",
-    args: "src/shard/rows.test.ts src/shard/records.long.test.ts src/shard/values/chunk-list.test.ts src/shard/values/table-version src/shard/tables test/released-logs",
+    args: "src/shard/rows.test.ts src/shard/records.slow.test.ts src/shard/values/chunk-list.test.ts src/shard/values/table-version src/shard/tables test/released-logs",
   }),
   mutants,
 };

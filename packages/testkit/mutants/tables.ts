@@ -5,7 +5,7 @@ import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mu
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const transferTrial = (name: string) =>
-  testTrial("cluster", "test/simulated/transferred-rows.long.test.ts", name);
+  testTrial("cluster", "test/simulated/transferred-rows.slow.test.ts", name);
 
 const mutants: readonly Mutant[] = [
   {
@@ -160,7 +160,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-built-at-apply",
-    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts"),
+    trial: testTrial("cluster", "src/replica/sliced-apply.slow.test.ts"),
     description: "A shard builds an index again when it applies the entry.",
     file: cluster("shard/tables/precomputed.ts"),
     search: "known.base !== base",
@@ -168,7 +168,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-13-duplicate-across-steps",
-    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts"),
+    trial: testTrial("cluster", "src/replica/sliced-apply.slow.test.ts"),
     description: "A large upsert may name a key twice, in different steps.",
     file: core("values/merge-in-steps.ts"),
     search: "if (isUpsert) yield* checkingDistinct(table, rows, key);",
@@ -192,7 +192,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-16-key-indexed-by-entry",
-    trial: testTrial("cluster", "src/replica/sliced-apply.long.test.ts", "TB-16: the key of an undeclared"),
+    trial: testTrial("cluster", "src/replica/sliced-apply.slow.test.ts", "TB-16: the key of an undeclared"),
     description: "The first change of an undeclared table indexes its key in one step.",
     file: cluster("replica/key-indexes.ts"),
     search: "yield* indexingKeys(rows, keyColumn);",

@@ -266,7 +266,7 @@ export const threadsMutants: MutantSuite = {
   trial: vitestTrial(
     5,
     { root: "threads", args: "races early-swaps lost-swaps limits replicas row-ids" },
-    { root: "threads", args: "histories threads.long.test transaction-suite memory" },
+    { root: "threads", args: "histories threads.slow.test transaction-suite memory" },
   ),
   mutants,
 };

@@ -1,4 +1,4 @@
-/** What `pnpm test` and `pnpm test:long` add to the configuration of a package. */
+/** What the three tiers of tests add to the configuration of a package. */
 import { join } from "node:path";
 import { defineConfig, mergeConfig } from "vitest/config";
 import { CountReporter } from "./count-reporter.ts";
@@ -15,6 +15,19 @@ export const repositoryConfig = mergeConfig(
       sequence: { sequencer: SlowFirst },
       reporters: ["default", new SkipReporter(), new CountReporter()],
       slowTestThreshold: 10_000,
+    },
+  }),
+);
+
+/** The settings that make `pnpm test` and `pnpm test:slow` quicker than a user's machine would be. */
+export const smallSizeConfig = mergeConfig(
+  repositoryConfig,
+  defineConfig({
+    test: {
+      // With glibc, large buffers get huge pages, which saves most of their page faults.
+      env: { GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" },
+      globalSetup: [join(import.meta.dirname, "memory-directory.ts")],
+      setupFiles: [join(import.meta.dirname, "quick-setup.ts")],
     },
   }),
 );

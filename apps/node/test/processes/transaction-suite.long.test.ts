@@ -41,7 +41,7 @@ for (const [name, open] of CLUSTERS) {
     });
 
     // The cases count attempts, and a stalled disk adds one. Only a case that can have met a timeout is
-    // repeated. Under virtual time, `cluster.long.test.ts` of the testkit runs each case once.
+    // repeated. Under virtual time, `cluster.slow.test.ts` of the testkit runs each case once.
     let mayHaveTimedOut = false;
     transactionSuite({
       test: (title, run) =>

@@ -196,7 +196,7 @@ export class HistoryRunner {
       case "upsert": {
         const changed = action.ids.map((id) => ({ id, value }));
         // The model only handles whole keys. An upsert with a resolver function writes a key as a whole;
-        // `row-schedules.long.test.ts` tests changes of single rows.
+        // `row-schedules.slow.test.ts` tests changes of single rows.
         tx.upsert(key, batchOf(changed), { onConflict: asFunction(model.setup.policy) });
         model.merge(key, changed, true);
         return;
