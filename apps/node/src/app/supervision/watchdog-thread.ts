@@ -2,12 +2,13 @@
  * AP-28: the thread that notices when the main thread has stalled. It pauses that one through a session of
  * the inspector, which opens no port, lets it judge its own stack, and carries out the verdict.
  */
-import { type Debugger, Session } from "node:inspector/promises";
+import { Session } from "node:inspector/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { workerData } from "node:worker_threads";
+import { MainThread } from "./main-thread.ts";
 import type { Frame } from "./origins.ts";
 import type { Verdict } from "./stall-verdict.ts";
-import { HEARTBEAT, IS_DEBUGGED, WATCHDOG_KEY, type WatchdogData } from "./watchdog-protocol.ts";
+import { HEARTBEAT, IS_DEBUGGED, type WatchdogData } from "./watchdog-protocol.ts";
 
 const { intervalMs, limitMs, shared } = workerData as WatchdogData;
 /**
@@ -17,54 +18,6 @@ const { intervalMs, limitMs, shared } = workerData as WatchdogData;
 const CONFIRMATION_MS = 250;
 /** The time between two looks at a thread that is left alone, in milliseconds. */
 const WAIT_MS = 1000;
-const FRAMES_MAX = 100;
-
-class MainThread {
-  readonly #session = new Session();
-  readonly #urls = new Map<string, string>();
-  #onPaused: ((frames: readonly Debugger.CallFrame[]) => void) | undefined = undefined;
-
-  async connect(): Promise<void> {
-    this.#session.connectToMainThread();
-    this.#session.on("Debugger.scriptParsed", ({ params }) => this.#urls.set(params.scriptId, params.url));
-    this.#session.on("Debugger.paused", ({ params }) => {
-      // A `debugger` statement pauses the thread too.
-      if (this.#onPaused === undefined) this.resume(false).catch(() => {});
-      else this.#onPaused(params.callFrames);
-      this.#onPaused = undefined;
-    });
-    await this.#session.post("Debugger.enable");
-  }
-
-  /** Resolves with the innermost and the outermost frames. */
-  async pause(command: "pause" | "stepInto" | "stepOut"): Promise<Frame[]> {
-    const paused = new Promise<readonly Debugger.CallFrame[]>((resolve) => {
-      this.#onPaused = resolve;
-    });
-    await this.#session.post(`Debugger.${command}`);
-    const frames = await paused;
-    return frames
-      .filter((_, i) => i < FRAMES_MAX || i >= frames.length - FRAMES_MAX)
-      .map(({ functionName, location }) => ({
-        url: this.#urls.get(location.scriptId) ?? "",
-        line: location.lineNumber + 1,
-        functionName,
-      }));
-  }
-
-  async call(method: "judge" | "exit", ...args: unknown[]): Promise<Verdict | undefined> {
-    const expression = `globalThis[Symbol.for("${WATCHDOG_KEY}")].${method}(...${JSON.stringify(args)})`;
-    return (await this.#session.post("Runtime.evaluate", { expression, returnByValue: true })).result.value;
-  }
-
-  async resume(terminateOnResume: boolean): Promise<void> {
-    await this.#session.post("Debugger.resume", { terminateOnResume });
-  }
-
-  disconnect(): void {
-    this.#session.disconnect();
-  }
-}
 
 /** Pauses the thread, and steps it to where there is a verdict. */
 async function settledVerdict(
@@ -78,7 +31,7 @@ async function settledVerdict(
 
 /** Returns once the main thread runs again. */
 async function interrupt(heartbeat: number): Promise<void> {
-  const main = new MainThread();
+  const main = new MainThread(new Session(), intervalMs);
   const isStalled = () => Atomics.load(shared, HEARTBEAT) === heartbeat;
   const noticedAt = performance.now();
   try {
