@@ -3,8 +3,10 @@
  * same id, so it is applied at most once. The calls travel on one connection at a time, and each connection
  * gets the open ones in the order in which they were made.
  */
+
 import type { Runtime } from "@khonsu/core";
 import { newCallId } from "./call-id.ts";
+import { type BackoffLimits, backoffMs } from "./connection/backoff.ts";
 import type { Tokens } from "./connection/tokens.ts";
 import { type Connection, OpenCall } from "./open-call.ts";
 import { errorCodeOf, isRefusal, mayBeResent, OUT_OF_ORDER, refusal } from "./reply.ts";
@@ -22,8 +24,7 @@ export const CLOSED = refusal("KHONSU_UNAVAILABLE", "The client is closed");
 const NOT_SENT = refusal("KHONSU_TIMEOUT", "The call could not be sent within its timeout");
 /** A token function that makes a new token each time must not hide that all of them are refused. */
 const RENEWALS_MAX = 2;
-const PAUSE_MIN_MS = 20;
-const PAUSE_MAX_MS = 1000;
+const BACKOFF: BackoffLimits = { minMs: 20, maxMs: 1000 };
 
 export class Resender {
   readonly #options: ResenderOptions;
@@ -215,8 +216,7 @@ export class Resender {
     if (code === "KHONSU_OVERLOADED") this.#sentMax = Math.max(1, this.#sentBefore(call));
     else this.#addressIndex = (this.#addressIndex + 1) % addresses.length;
     if (code === "KHONSU_OVERLOADED" || code === "KHONSU_UNAVAILABLE") this.#obstacle = reply;
-    const rounds = Math.floor(this.#failureCount++ / addresses.length);
-    const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** rounds) * (0.5 + runtime.random() / 2);
+    const pauseMs = backoffMs(this.#options, this.#failureCount++, BACKOFF);
     this.#cancelPause = runtime.schedule(pauseMs, () => {
       this.#cancelPause = undefined;
       this.#send();

@@ -66,7 +66,7 @@ export class SocketCalls {
         if (definition?.kind === "mutation") this.#mutations.add(call.asMutation(request, definition));
         else void this.#options.call(request).then((reply) => call.onReply(reply));
         // Another node, or this one once it has started, may know the function as a mutation.
-        if (definition === undefined && order !== undefined) order.isSuspended = true;
+        if (definition === undefined) order?.suspend();
       }
     } catch (error) {
       if (!(error instanceof CallError)) throw error;

@@ -3,11 +3,13 @@
  * move to the next node. They also follow the client's calls, because a node holds back the reply to a
  * mutation only for the subscriptions on the same link.
  */
+
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { withinCatchUpTime } from "../live/catch-up-time.ts";
 import type { WatchHandle, WatchListener, WatchRequest } from "../live/watch.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
+import { type BackoffLimits, backoffMs } from "./backoff.ts";
 import { HeldItems } from "./held-items.ts";
 import type { Link, LinkWatcher } from "./link.ts";
 import { OTHER_USER } from "./protocol.ts";
@@ -36,8 +38,7 @@ interface Watch {
   hasResults: boolean;
 }
 
-const PAUSE_MIN_MS = 50;
-const PAUSE_MAX_MS = 3000;
+const BACKOFF: BackoffLimits = { minMs: 50, maxMs: 3000 };
 
 export class ClientWatches implements LinkWatcher {
   link: Link | undefined = undefined;
@@ -230,10 +231,8 @@ export class ClientWatches implements LinkWatcher {
 
   #retryLater(): void {
     if (this.#cancelRetry !== undefined || this.isEmpty) return;
-    const { addresses, runtime } = this.#options;
-    const rounds = Math.floor(this.#failureCount++ / addresses.length);
-    const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** rounds) * (0.5 + runtime.random() / 2);
-    this.#cancelRetry = runtime.schedule(pauseMs, () => {
+    const pauseMs = backoffMs(this.#options, this.#failureCount++, BACKOFF);
+    this.#cancelRetry = this.#options.runtime.schedule(pauseMs, () => {
       this.#cancelRetry = undefined;
       void this.#send();
     });

@@ -28,7 +28,7 @@ interface QueuedCall extends BatchedCall {
   readonly resolve: (reply: string) => void;
 }
 
-interface OpenCall {
+interface UnfinishedCall {
   readonly reply: Promise<string>;
   readonly position: Position | undefined;
 }
@@ -49,7 +49,7 @@ export class MutationQueue {
   /** Oldest first. */
   #waiting: QueuedCall[] = [];
   /** The open calls that have ids. A batch does not search its own chunks, so it must not hold one twice. */
-  readonly #open = new Map<string, OpenCall>();
+  readonly #open = new Map<string, UnfinishedCall>();
   #draining: Promise<void> | undefined = undefined;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
   /** How far the time in an id has been ahead of the runtime's clock at most. Undefined before the first. */

@@ -27,9 +27,9 @@ export interface Supervisor {
 
 const RESOLVED = Promise.resolve();
 
-/** Resolves in a turn of its own. Undefined without a supervisor. */
-export function isolate(supervisor: Supervisor | undefined): Promise<void> | undefined {
-  return supervisor && new Promise(supervisor.nextTurn);
+/** Resolves in a turn of its own. */
+export function isolate(supervisor: Supervisor): Promise<void> {
+  return new Promise(supervisor.nextTurn);
 }
 
 /** Code can be ended only within a promise job, and all functions on its stack end with it. */

@@ -30,9 +30,14 @@ export class Validations {
 
   /**
    * Rejects with the error of `validate`.
-   * @param onStuck gives the result if the validator has to be ended, or was in an earlier attempt
+   * @param onStuck gives the result if the validator has to be ended, or was in an earlier attempt. By
+   *   default the result is a rejection.
    */
-  run<T>(call: CallIdentity, validate: () => MaybePromise<T>, onStuck: (error: StuckError) => T): Promise<T> {
+  run<T>(
+    call: CallIdentity,
+    validate: () => MaybePromise<T>,
+    onStuck: (error: StuckError) => T = rethrow,
+  ): Promise<T> {
     return new Promise<unknown>((resolve, reject) =>
       this.#add({ call, validate, onStuck, resolve, reject, outcome: undefined, hasFailed: false }),
     ) as Promise<T>;
@@ -79,6 +84,10 @@ export class Validations {
       validation.hasFailed = true;
     }
   }
+}
+
+function rethrow(error: unknown): never {
+  throw error;
 }
 
 function settle({ hasFailed, outcome, reject, resolve }: Validation): void {

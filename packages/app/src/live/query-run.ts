@@ -121,8 +121,7 @@ export class QueryRun {
     }));
     await Promise.all(
       calls.map(
-        async (call) =>
-          environment.validations?.run(call, call.takeArguments, rethrow) ?? call.takeArguments(),
+        async (call) => environment.validations?.run(call, call.takeArguments) ?? call.takeArguments(),
       ),
     );
     return calls;
@@ -160,8 +159,4 @@ export class QueryRun {
       return failureReply(call, error, environment);
     });
   }
-}
-
-function rethrow(error: unknown): never {
-  throw error;
 }

@@ -15,7 +15,7 @@ interface Chain {
 }
 
 export class ClientOrder {
-  isSuspended = false;
+  #isSuspended = false;
   readonly #runtime: Runtime;
   readonly #isResent: boolean;
   readonly #chains = new Map<string, Chain>();
@@ -26,6 +26,15 @@ export class ClientOrder {
   constructor(runtime: Runtime, { isResent }: { readonly isResent: boolean }) {
     this.#runtime = runtime;
     this.#isResent = isResent;
+  }
+
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /** Refuses the client's further mutations until it has resumed. */
+  suspend(): void {
+    this.#isSuspended = true;
   }
 
   /** Call it only while the order is not suspended. */
@@ -53,7 +62,7 @@ export class ClientOrder {
    */
   noteReply(reply: string): boolean {
     const isTemporary = this.#isResent && mayBeResent(errorCodeOf(reply));
-    this.isSuspended ||= isTemporary;
+    this.#isSuspended ||= isTemporary;
     return isTemporary;
   }
 
@@ -72,7 +81,7 @@ export class ClientOrder {
       for (const chain of this.#chains.values()) if (chain.isBroken) return;
       const onResumed = this.#onResumed!;
       this.#onResumed = undefined;
-      this.isSuspended = false;
+      this.#isSuspended = false;
       onResumed();
     });
   }
