@@ -1,4 +1,4 @@
-/** `pnpm test:long`: the files of all three tiers, in their large size. */
+/** `pnpm test:long`: the files of all three tiers, in their large size and with new seeds. */
 import { defineConfig, mergeConfig } from "vitest/config";
 import { repositoryConfig } from "./tools/properties/src/repository-config.ts";
 
@@ -7,5 +7,11 @@ const HANGING_MS = 1_800_000;
 
 export default mergeConfig(
   repositoryConfig,
-  defineConfig({ test: { env: { KHONSU_LONG: "1" }, testTimeout: HANGING_MS, hookTimeout: HANGING_MS } }),
+  defineConfig({
+    test: {
+      env: { KHONSU_LONG: "1", KHONSU_SEED: process.env.KHONSU_SEED ?? "new" },
+      testTimeout: HANGING_MS,
+      hookTimeout: HANGING_MS,
+    },
+  }),
 );

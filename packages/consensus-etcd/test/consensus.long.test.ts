@@ -26,36 +26,35 @@ describe.runIf(hasEtcd)("on real etcd members", () => {
   });
   afterAll(() => etcd.stop());
 
-  describe.runIf(isLong)("a group of three", () =>
-    consensusSuite({ test, factory: () => new EtcdGroup(3, connect) }),
-  );
+  if (isLong)
+    describe("a group of three", () => consensusSuite({ test, factory: () => new EtcdGroup(3, connect) }));
 
-  describe.runIf(isLong)("a group of one", () =>
-    consensusSuite({ test, factory: () => new EtcdGroup(1, connect) }),
-  );
+  if (isLong)
+    describe("a group of one", () => consensusSuite({ test, factory: () => new EtcdGroup(1, connect) }));
 
   describe(`a group of three whose network fails, with seed ${SEED}`, () =>
     consensusSuite({ test, factory: () => new EtcdGroup(3, connectBadly) }));
 
-  describe.runIf(isLong)("a group of three while etcd members are killed", () => {
-    let killing: Promise<void>;
-    let isOver = false;
+  if (isLong)
+    describe("a group of three while etcd members are killed", () => {
+      let killing: Promise<void>;
+      let isOver = false;
 
-    beforeAll(() => {
-      killing = (async () => {
-        for (let member = 0; !isOver; member = (member + 1) % 3) {
-          await etcd.kill(member);
-          await new Promise((resolve) => setTimeout(resolve, 1000));
-          etcd.startMember(member);
-          await new Promise((resolve) => setTimeout(resolve, 2000));
-        }
-      })();
-    });
-    afterAll(async () => {
-      isOver = true;
-      await killing;
-    });
+      beforeAll(() => {
+        killing = (async () => {
+          for (let member = 0; !isOver; member = (member + 1) % 3) {
+            await etcd.kill(member);
+            await new Promise((resolve) => setTimeout(resolve, 1000));
+            etcd.startMember(member);
+            await new Promise((resolve) => setTimeout(resolve, 2000));
+          }
+        })();
+      });
+      afterAll(async () => {
+        isOver = true;
+        await killing;
+      });
 
-    consensusSuite({ test, factory: () => new EtcdGroup(3, connect) });
-  });
+      consensusSuite({ test, factory: () => new EtcdGroup(3, connect) });
+    });
 });

@@ -290,17 +290,18 @@ test.each(SPACES)("every interleaving on the rows of an indexed table: $name", a
   }
 });
 
-test.runIf(isLong)("how many transactions each rule rejects, and how many of them needlessly", () => {
-  expect(spacesRun, "run the whole file").toBe(SPACES.length);
-  const content = [
-    `Over all ${everySchedule.schedules} schedules of two or three transactions. The first committer rule refuses two blind writes of`,
-    "one key needlessly; `replace` resolves them:",
-    "",
-    everySchedule,
-    "",
-    `Over those ${withoutWriteConflicts.schedules} in which no two transactions change the same key, so that rules differ only in reads:`,
-    "",
-    withoutWriteConflicts,
-  ];
-  expectSection("internals/spec/isolation.md", "interleavings", content.join("\n"));
-});
+if (isLong)
+  test("how many transactions each rule rejects, and how many of them needlessly", () => {
+    expect(spacesRun, "run the whole file").toBe(SPACES.length);
+    const content = [
+      `Over all ${everySchedule.schedules} schedules of two or three transactions. The first committer rule refuses two blind writes of`,
+      "one key needlessly; `replace` resolves them:",
+      "",
+      everySchedule,
+      "",
+      `Over those ${withoutWriteConflicts.schedules} in which no two transactions change the same key, so that rules differ only in reads:`,
+      "",
+      withoutWriteConflicts,
+    ];
+    expectSection("internals/spec/isolation.md", "interleavings", content.join("\n"));
+  });

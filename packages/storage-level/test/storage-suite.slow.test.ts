@@ -6,6 +6,4 @@ import { memoryMedium, unconfiguredMedium } from "./media.ts";
 
 describe("a Level with default encodings", () =>
   storageSuite({ test, factory: unconfiguredMedium, histories: 1 }));
-describe.runIf(isLong)("LevelDB in memory", () =>
-  storageSuite({ test, factory: memoryMedium, histories: 40 }),
-);
+if (isLong) describe("LevelDB in memory", () => storageSuite({ test, factory: memoryMedium, histories: 40 }));

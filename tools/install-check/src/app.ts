@@ -18,12 +18,10 @@ const OLDER_ARROW = "older-arrow@npm:apache-arrow@21.0.0";
 export async function app(folder: string, packed: Packed): Promise<void> {
   await seconds("npm installed the tickets example", () => install(folder, packed));
   await seconds("apps ran in the installed packages", async () => {
-    // No deadline applies to these tests.
-    const { KHONSU_PROPERTIES_UNTIL: _, ...env } = process.env;
     const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
     const tests = spawn(process.execPath, [vitest, "run", "--config", "vitest.installed.config.ts"], {
       cwd: ROOT,
-      env: { ...env, KHONSU_PROJECT: folder },
+      env: { ...process.env, KHONSU_PROJECT: folder },
       stdio: ["ignore", "inherit", "inherit"],
     });
     assert.equal((await once(tests, "exit"))[0], 0, "The tests of the installed packages have failed");

@@ -40,9 +40,6 @@ if (chosen.length === 0) {
 const unknown = chosen.find((name) => !(name in PARTS));
 if (unknown !== undefined) throw new Error(`There is no part "${unknown}": ${Object.keys(PARTS).join(", ")}`);
 
-/** As for tests, no further part begins after this time. Every commit needs `app`, though. */
-const until = Number(process.env.KHONSU_PROPERTIES_UNTIL ?? Number.POSITIVE_INFINITY);
-
 const scratch = mkdtempSync(join(tmpdir(), "khonsu-install-"));
 process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
 
@@ -52,9 +49,7 @@ try {
     ? packedIn(resolve(KHONSU_PACKED))
     : await seconds("packed every package", () => packAll(join(scratch, "packed")));
   for (const [name, part] of Object.entries(PARTS)) {
-    if (!chosen.includes(name)) continue;
-    if (name === "app" || Date.now() < until) await part(join(scratch, name), packed);
-    else console.log(`SKIPPED: \`install-check ${name}\`, since the time is over`);
+    if (chosen.includes(name)) await part(join(scratch, name), packed);
   }
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);

@@ -1,6 +1,6 @@
 /**
- * Gives a run of `pnpm test` a temporary directory in memory, where `fsync` returns at once. Tests kill
- * processes and not the machine, so they see no other difference. `pnpm test:long` uses the disk.
+ * Gives `pnpm test` and `pnpm test:slow` a temporary directory in memory, where `fsync` returns at once.
+ * Tests kill processes and not the machine, so they see no other difference. `pnpm test:long` uses the disk.
  */
 import { existsSync, mkdtempSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";

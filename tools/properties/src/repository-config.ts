@@ -19,7 +19,7 @@ export const repositoryConfig = mergeConfig(
   }),
 );
 
-/** The settings that make `pnpm test` and `pnpm test:slow` quicker than a user's machine would be. */
+/** What `pnpm test` and `pnpm test:slow` add to save time. `pnpm test:long` runs as on a user's machine. */
 export const smallSizeConfig = mergeConfig(
   repositoryConfig,
   defineConfig({

@@ -25,7 +25,7 @@ chai.config.useProxy = false;
 const base = seedFrom(process.env.KHONSU_SEED, () => randomInt(2 ** 31 - 1));
 // Tests that have their own generators read the seed from the environment.
 process.env.KHONSU_SEED = String(base);
-/** No further test begins after this time, in milliseconds of the system clock. */
+/** The end of `pnpm properties --minutes`, in milliseconds of the system clock. No test begins later. */
 const until = Number(process.env.KHONSU_PROPERTIES_UNTIL ?? Number.POSITIVE_INFINITY);
 
 const attempts = new Map<string, number>();

@@ -3,7 +3,6 @@
  * last line of `.ci/run` repeats each line that starts with `SKIPPED: `.
  */
 import type { Reporter, TestModule } from "vitest/node";
-import { hasTwoSizes } from "./two-sizes.ts";
 
 export class SkipReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
@@ -13,11 +12,7 @@ export class SkipReporter implements Reporter {
   }
 }
 
-function hasMissedTests({ children, moduleId, project }: TestModule): boolean {
-  const { env, testNamePattern } = project.config;
-  const skipped = [...children.allTests("skipped")].map((test) => test.result());
-  if (skipped.some((result) => result.state === "skipped" && result.note !== undefined)) return true;
-  if (skipped.length === 0 || testNamePattern !== undefined) return false;
-  // In its small size a file leaves some tests to the large one, and gives no reason.
-  return env.KHONSU_LONG === "1" || !hasTwoSizes(moduleId);
+function hasMissedTests({ children, project }: TestModule): boolean {
+  // A filter by name skips the other tests on purpose.
+  return project.config.testNamePattern === undefined && [...children.allTests("skipped")].length > 0;
 }

@@ -23,11 +23,12 @@ test("a run ends with its result on a line of its own", () => {
   expect(fixed.output).toMatch(/^2 passed, 1 failed$/m);
 });
 
-test("no test starts after the time limit, and the run names the file of the skipped tests", () => {
-  const late = run({ KHONSU_PROPERTIES_UNTIL: "1" });
-  expect(late).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
-  expect(late.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
+test("no test starts after the minutes of `pnpm properties`", () => {
+  expect(run({ KHONSU_PROPERTIES_UNTIL: "1" })).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
+});
+
+test("a run names the file of a test that the machine cannot run, but not of one that a filter omits", () => {
+  expect(run({ LACKS_PROGRAM: "1" }).output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
   expect(fixed.output).not.toContain("SKIPPED");
-  const filtered = run({ KHONSU_PROPERTIES_UNTIL: "1" }, "--testNamePattern=fails");
-  expect(filtered.output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
+  expect(run({}, "--testNamePattern=holds").output).not.toContain("SKIPPED");
 });

@@ -28,8 +28,8 @@ export function runTrial(root: string, trial: MutantTrial, base: string, seedsMa
       : simulatorCommand(root, trial, base, seedsMax ?? trial.seedsMax);
   const result = spawnSync(command[0], command.slice(1), {
     cwd: root,
-    // A trial chooses the size of its tests itself, and would pass if it skipped them for lack of time.
-    env: { ...process.env, KHONSU_LONG: undefined, KHONSU_PROPERTIES_UNTIL: undefined },
+    // A trial chooses the size of its tests itself, and is known to catch its mutant with the fixed seed.
+    env: { ...process.env, KHONSU_LONG: undefined, KHONSU_SEED: undefined },
     encoding: "utf8",
     maxBuffer: 64 * 1024 * 1024,
     timeout: (trial.minutesMax + 1) * 60_000,

@@ -54,9 +54,8 @@ describe("TX-40: a prepared change is applied", () => {
   );
 
   // It copies over 2 GB.
-  test.runIf(isLong)(
-    "because rows that may exceed 32-bit offsets together with prepared ones are refused as busy",
-    () => {
+  if (isLong)
+    test("because rows that may exceed 32-bit offsets together with prepared ones are refused as busy", () => {
       // Views that overlap reach the limit with little memory.
       const views = (ids: readonly number[], bytes: number): RecordBatch => {
         const headers = new Int32Array(4 * ids.length).map((_, at) => (at % 4 === 0 ? bytes : 0));
@@ -72,8 +71,7 @@ describe("TX-40: a prepared change is applied", () => {
       expect(log.commit(change(views([0], 30)))).toBe("committed");
       log.apply({ kind: "decide", id, outcome: { kind: "aborted", reason: { kind: "recovery" } } });
       expect(log.prepare(second!).verdict).toBe("prepared");
-    },
-  );
+    });
 
   test("when it names a row twice", () => {
     const log = new TableLog(WIDENING_VERSION);
