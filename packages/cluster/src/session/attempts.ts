@@ -1,7 +1,6 @@
 /**
- * The attempts of one `transact` call. After a conflict, the session requests an advisory lock on the
- * transaction's keys (`locks/`), and the next attempt starts once it holds the lock. Random backoff is used
- * only if the locks do not help. A transaction that keeps conflicting also requests a claim.
+ * The attempts of one `transact` call. It records how each attempt failed, and begins the next one as
+ * `retry-policy.ts` chooses: with an advisory lock or a claim (`locks/`), or with a certified snapshot.
  */
 import { KhonsuError, type TransactOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -17,6 +16,7 @@ import { AdvisoryLockClient } from "./locks/advisory-lock-client.ts";
 import { ClaimClient } from "./locks/claim-client.ts";
 import { footprintOf } from "./locks/lock-names.ts";
 import { Prefetch, prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
+import { afterFailure, afterWait, NO_FAILURES, nextAttempt, type RetryHistory } from "./retry-policy.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 import { certifySnapshot } from "./snapshots/certified-snapshot.ts";
 
@@ -25,8 +25,6 @@ export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOp
 
 const BACKOFF_CAP_MS = 200;
 const MAX_RETRIES_DEFAULT = 100;
-/** This many attempts with a lock follow each other without backoff. One is usually enough. */
-const UNPAUSED_SLICES = 4;
 /**
  * A transaction that may retry this often yields to others that hold an advisory lock. Yielding counts as an
  * attempt.
@@ -39,10 +37,6 @@ const YIELDING_RETRIES_MIN = 10;
 const OUTAGE_MAX_MS = 30_000;
 /** After this many failed validations, the reads of a strict reader are certified like those of a writer. */
 const VALIDATIONS_MAX = 3;
-/** A reader whose attempts have been outdated for this long gets a certified snapshot, in milliseconds. */
-const OUTDATED_MAX_MS = 1000;
-/** Certifying ends the holds that ordinary attempts have earned (TX-50), so it is this rare if it fails. */
-const RESTARTS_PER_CERTIFICATION = 10;
 const YIELDED = "Cannot commit: other transactions hold an advisory lock on the same keys";
 
 export class ClusterAttempts
@@ -53,7 +47,7 @@ export class ClusterAttempts
   #isStrict = true;
   #mayYield = false;
   #wasTooOld = false;
-  #restarts = 0;
+  #history: RetryHistory = NO_FAILURES;
   /** Whether the transaction fails in an outage. Otherwise its timeout decides, or it waits for a change. */
   #endsInOutage = true;
   #begunAt = 0;
@@ -64,9 +58,8 @@ export class ClusterAttempts
   #bodyBegunAt = 0;
   /** Whether the last attempt has failed a validation of its reads, without reaching a shard's log. */
   #hasFailedValidation = false;
-  /** When the first attempt began that writers have outdated. Undefined once one has lost with own writes. */
-  #outdatedSince: number | undefined = undefined;
-  #certification: { readonly nextAt: number; readonly hasSucceeded: boolean } | undefined = undefined;
+  /** Whether the last attempt has asked for a certified snapshot. */
+  #wantedCertification = false;
   #lock: AdvisoryLockClient | undefined = undefined;
   #claim: ClaimClient | undefined = undefined;
 
@@ -88,33 +81,36 @@ export class ClusterAttempts
     this.#isStrict = (options.consistency ?? "strict") === "strict";
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
-      const isStarving = this.#begunAt - (this.#outdatedSince ?? this.#begunAt) >= OUTDATED_MAX_MS;
-      if (isStarving && this.#restarts >= (this.#certification?.nextAt ?? 0))
-        return this.#beginCertified(options, abort);
-      return this.#last?.refusal === undefined ? this.#begin(options) : this.#beginWithLock(options, abort);
+      const next = nextAttempt(this.#history, this.#begunAt);
+      this.#wantedCertification = next.kind === "certifiedSnapshot";
+      switch (next.kind) {
+        case "backoff":
+          return this.#begin(options);
+        case "certifiedSnapshot":
+          return this.#beginCertified(next.scope === "reads" ? this.#last!.reads : undefined, options, abort);
+        case "advisoryLock":
+        case "claim":
+          return this.#beginWithLock(next.kind === "claim", options, abort);
+      }
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   #begin(options: ClusterTransactOptions): ClusterState {
-    const certifiesReads = this.#restarts >= VALIDATIONS_MAX;
+    const certifiesReads = this.#history.failures >= VALIDATIONS_MAX;
     this.#last = this.host.begin(options, true, { needsRecentSnapshot: this.#wasTooOld, certifiesReads });
     return this.#last;
   }
 
   async #beginCertified(
+    reads: ClusterState["reads"] | undefined,
     options: ClusterTransactOptions,
     abort: AbortScope | undefined,
   ): Promise<ClusterState> {
     this.end();
-    // If a certified snapshot did not help, each attempt reads other keys.
-    const reads = this.#certification?.hasSucceeded === true ? undefined : this.#last!.reads;
     const certifying = certifySnapshot(this.host, reads, abort);
     const certified = await (abort === undefined ? certifying : abort.race(certifying));
-    const mayWiden = certified !== undefined && reads !== undefined;
-    const nextAt = this.#restarts + (mayWiden ? 1 : RESTARTS_PER_CERTIFICATION);
-    this.#certification = { nextAt, hasSucceeded: certified !== undefined };
     const state = this.#begin(options);
     state.certifiedSnapshot = certified;
     state.snapshot = certified?.timestamp;
@@ -123,6 +119,7 @@ export class ClusterAttempts
 
   /** Prefetches the keys and rows of the last attempt concurrently. */
   async #beginWithLock(
+    isClaimNext: boolean,
     options: ClusterTransactOptions,
     abort: AbortScope | undefined,
   ): Promise<ClusterState> {
@@ -132,10 +129,11 @@ export class ClusterAttempts
     let response: LockResponse | undefined;
     try {
       // A claim protects only the reads that follow it.
-      response = await orAbort(this.#awaitLock(former, this.#claim?.isWanted === true ? [] : rows));
-      if (this.#claim?.isWanted === true) {
-        await orAbort(this.#claim.take(former));
-        // The wait for the lock may have made the claim necessary.
+      response = await orAbort(this.#awaitLock(former, isClaimNext ? [] : rows));
+      // The wait for the lock may have made a claim necessary.
+      const next = nextAttempt(this.#history, this.runtime.now());
+      if (next.kind === "claim") {
+        await orAbort(this.#claim!.take(former, next));
         response = undefined;
       }
     } catch (error) {
@@ -152,7 +150,7 @@ export class ClusterAttempts
   async #awaitLock(former: ClusterState, rows: readonly RowsRead[]): Promise<LockResponse | undefined> {
     this.#lock ??= new AdvisoryLockClient(this.host);
     const response = await this.#lock.take(footprintOf(former), prefetchWithLock(former, rows));
-    if (response?.isGranted !== true) await pause(this.runtime, this.#backoff(this.#restarts));
+    if (response?.isGranted !== true) await pause(this.runtime, this.#backoff(this.#history.failures));
     return response;
   }
 
@@ -234,15 +232,15 @@ export class ClusterAttempts
 
   /** Called when no attempt follows, or only after a change. */
   end(): void {
-    this.#claim?.end();
+    this.#claim?.release();
     this.#lock?.end();
   }
 
-  pauseBefore(retry: number): number {
-    const isLockNext = this.#last?.refusal !== undefined;
-    if (isLockNext && retry <= UNPAUSED_SLICES) return 0;
+  pauseBefore(_retry: number): number {
+    const { backoffRound } = nextAttempt(this.#history, this.runtime.now());
+    if (backoffRound === 0) return 0;
     this.#lock?.end();
-    return this.#backoff(isLockNext ? retry - UNPAUSED_SLICES : retry);
+    return this.#backoff(backoffRound);
   }
 
   #backoff(retry: number): number {
@@ -250,35 +248,29 @@ export class ClusterAttempts
   }
 
   noteRetry(): void {
-    this.#restarts++;
     const last = this.#last;
-    if (last !== undefined && (last.refusal !== undefined || this.#hasFailedValidation)) this.#noteLoss(last);
-    this.#claim?.end();
-  }
-
-  /**
-   * A certified snapshot holds back nobody for long. It serves readers, and bodies that write and then throw.
-   * So only a transaction whose writes were refused, or failed despite such a snapshot, gets claims.
-   */
-  #noteLoss(last: ClusterState): void {
-    if (last.writes.entries.length > 0 && (last.refusal ?? last.certifiedSnapshot) !== undefined)
-      this.#claim ??= new ClaimClient(this.host);
-    if (this.#claim === undefined) {
-      if (last.isolation === "serializable") this.#outdatedSince ??= this.#begunAt;
-      return;
-    }
-    this.#outdatedSince = undefined;
-    this.#claim.noteConflict(this.runtime.now() - this.#bodyBegunAt - last.heldMs, last.refusal ?? "invalid");
-    last.refusal ??= "conflict";
+    // A live query begins its attempts without this class.
+    if (last === undefined) return;
+    const endedAt = this.runtime.now();
+    const certification = last.certifiedSnapshot === undefined ? "denied" : "granted";
+    this.#history = afterFailure(this.#history, {
+      loss: last.refusal ?? (this.#hasFailedValidation ? "invalid" : undefined),
+      begunAt: this.#begunAt,
+      endedAt,
+      runMs: endedAt - this.#bodyBegunAt - last.heldMs,
+      hasWrites: last.writes.entries.length > 0,
+      isSerializable: last.isolation === "serializable",
+      certification: this.#wantedCertification ? certification : undefined,
+      claim: this.#claim?.finishAttempt(),
+    });
+    if (this.#history.writer !== undefined) this.#claim ??= new ClaimClient(this.host);
   }
 
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
     state.rollback(undefined);
     this.end();
-    // The wait is no starvation.
     this.#claim = undefined;
-    this.#outdatedSince = undefined;
-    this.#certification = undefined;
+    this.#history = afterWait(this.#history);
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");
     }

@@ -1,11 +1,12 @@
 // Tests that transactions end beside a stream of others on two shards, of which some are always prepared
 // (TX-50, TX-51).
 
-import type { ClusterTransaction } from "@khonsu/cluster";
-import { type IsolationLevel, rowType } from "@khonsu/core";
+import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
+import { type IsolationLevel, isKhonsuError, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { batch, EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 
 const WRITERS = 12;
 const Seat = rowType(
@@ -51,6 +52,7 @@ const both =
     for (const body of bodies) await body(tx);
   };
 const seats = (tx: ClusterTransaction) => tx.table(EVEN, Seat);
+const deleteRange: Body = (tx) => seats(tx).deleteRange({ to: [50] });
 const scan: Body = async (tx) => {
   for await (const _ of tx.scan({ from: EVEN, to: `${EVEN}0` }));
 };
@@ -62,16 +64,10 @@ const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["a write of the whole table at a snapshot", bothWays, [both((tx) => tx.read("other"), replace)]],
   ["indexes in both shards", bothWays, [both(index(EVEN), index(ODD))]],
   ["an index in each shard", bothWays, [index(EVEN), index(ODD)]],
-  ["the deletion of a range", bothWays, [(tx) => seats(tx).deleteRange({ to: [50] })]],
+  ["the deletion of a range", bothWays, [deleteRange]],
   ["a scan and a write", oneWay, [both(scan, async (tx) => tx.write("other", batch(1)))]],
   ["a write of a row that all read", reading, [async (tx) => seats(tx).update(100, { seat: 1 })]],
-  [
-    "the deletion of a range beside other ranges",
-    lookingUp,
-    [(tx) => seats(tx).deleteRange({ to: [50] })],
-    "serializable",
-    12,
-  ],
+  ["the deletion of a range beside other ranges", lookingUp, [deleteRange], "serializable", 12],
   [
     "a write of a row that the table's writers read",
     readingAndWriting,
@@ -91,48 +87,112 @@ const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["a table under read committed", oneWay, [(tx) => tx.read(EVEN)], "read-committed"],
 ];
 
+/** Runs `run` beside writers that repeat `stream`. `longestMs` is the longest time that one of them took. */
+async function beside<R>(
+  cluster: TestCluster,
+  stream: Stream,
+  run: (session: ClusterSession) => Promise<R>,
+  { limitMs = 1000, writerCount = WRITERS } = {},
+): Promise<{ result: R; longestMs: number }> {
+  const { runtime } = cluster;
+  const session = cluster.node(1).session();
+  await runtime.settle(
+    session.transact(async (tx) => {
+      for (const key of [ODD, EVEN]) await tx.table(key, Seat).insert({ id: 100, seat: 100 });
+    }),
+  );
+  let [isOver, longestMs] = [false, 0];
+  const writers = Array.from({ length: writerCount }, async (_, id) => {
+    const own = cluster.node(2 + (id % 2)).session();
+    while (!isOver) {
+      await runtime.sleep(runtime.random());
+      const begun = runtime.now();
+      await own.transact((tx) => stream(tx, id));
+      longestMs = Math.max(longestMs, runtime.now() - begun);
+    }
+  });
+  await runtime.elapse(50);
+  const result = await runtime.settle(run(session), limitMs);
+  isOver = true;
+  await runtime.settle(Promise.all(writers));
+  return { result, longestMs };
+}
+
+async function attemptsOf(
+  session: ClusterSession,
+  body: Body,
+  options: Parameters<ClusterSession["transact"]>[1],
+): Promise<number> {
+  let count = 0;
+  await session.transact(
+    both(async () => count++, body),
+    options,
+  );
+  return count;
+}
+
 test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable", attemptsMax = 5) =>
   inCluster({ isOnTime: true }, async (cluster) => {
-    const { runtime } = cluster;
-    const session = cluster.node(1).session();
-    const seat = { id: 100, seat: 100 };
-    await runtime.settle(
-      session.transact(
-        both(
-          ...[ODD, EVEN].map(
-            (key): Body =>
-              (tx) =>
-                tx.table(key, Seat).insert(seat),
-          ),
-        ),
-      ),
-    );
-    let [isOver, longestMs] = [false, 0];
-    const writers = Array.from({ length: WRITERS }, async (_, id) => {
-      const own = cluster.node(2 + (id % 2)).session();
-      while (!isOver) {
-        await runtime.sleep(runtime.random());
-        const begun = runtime.now();
-        await own.transact((tx) => stream(tx, id));
-        longestMs = Math.max(longestMs, runtime.now() - begun);
-      }
-    });
-    await runtime.elapse(50);
-    const attempts = bodies.map(async (body) => {
-      let count = 0;
-      await session.transact(
-        both(async () => count++, body),
-        { isolation },
-      );
-      return count;
-    });
-    const counts = await runtime.settle(Promise.all(attempts), 1000);
-    isOver = true;
-    await runtime.settle(Promise.all(writers));
+    const run = (session: ClusterSession) =>
+      Promise.all(bodies.map((body) => attemptsOf(session, body, { isolation })));
+    const { result: counts, longestMs } = await beside(cluster, stream, run);
     expect(Math.max(...counts)).toBeLessThanOrEqual(attemptsMax);
     expect(longestMs).toBeLessThan(700);
   }),
 );
+
+/** Only its keys show the leader that one of these commits repeats another (ADR 19). */
+describe("attempts that share no token", () => {
+  /** The shards move to their preferred leaders at first, and a new leader has no claims. */
+  const withLeaders = (run: (cluster: TestCluster) => Promise<void>) =>
+    inCluster({ isOnTime: true }, async (cluster) => {
+      await cluster.runtime.elapse(500);
+      await run(cluster);
+    });
+
+  test("a loop around begin and commit ends within five attempts", () =>
+    withLeaders(async (cluster) => {
+      const loop = async (session: ClusterSession) => {
+        for (let attempt = 1; attempt <= 10; attempt++) {
+          const tx = session.begin();
+          try {
+            await deleteRange(tx);
+            await tx.commit();
+            return attempt;
+          } catch (error) {
+            if (!isKhonsuError(error) || !error.retryable) throw error;
+          }
+          await cluster.runtime.sleep(2);
+        }
+        return Number.POSITIVE_INFINITY;
+      };
+      expect((await beside(cluster, bothWays, loop)).result).toBeLessThanOrEqual(5);
+    }));
+
+  test("a client of an earlier release commits before it would request a claim", () =>
+    withLeaders(async (cluster) => {
+      const { runtime } = cluster;
+      const { clock, coordinators, router: shards } = cluster.node(1);
+      // Such a client draws a new id for each attempt, whatever the current session does.
+      const coordinator: typeof coordinators = Object.create(coordinators);
+      coordinator.commit = (id, ...rest) =>
+        coordinators.commit({ ...id, random: Math.floor(runtime.random() * 2 ** 52) }, ...rest);
+      const session = new ClusterSession({ shards, coordinator, clock, runtime });
+      const run = () => attemptsOf(session, deleteRange, { maxRetries: 10 });
+      expect((await beside(cluster, bothWays, run)).result).toBeLessThanOrEqual(5);
+    }));
+
+  test("a slow strict reader gets a certified snapshot for its second attempt", () =>
+    withLeaders(async (cluster) => {
+      const slowly: Body = async (tx) => {
+        await tx.read(EVEN);
+        await cluster.runtime.sleep(1100);
+        await tx.read(ODD);
+      };
+      const run = (session: ClusterSession) => attemptsOf(session, slowly, { timeout: 4000 });
+      expect((await beside(cluster, bothWays, run, { limitMs: 5000, writerCount: 6 })).result).toBe(2);
+    }));
+});
 
 test("writers continue as soon as the claimant has committed in another shard", () =>
   inCluster({ isOnTime: true }, async (cluster) => {

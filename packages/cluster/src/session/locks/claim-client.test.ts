@@ -1,4 +1,4 @@
-/** Tests for how long a client requests its claims (TX-56). */
+/** Tests what a client claims, and for how long (TX-56). */
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { type ClaimRequest, holderOfClaim } from "../../ports/claim-request.ts";
@@ -19,8 +19,7 @@ test("a renewal keeps the end of a claim that had to wait for earlier writers", 
     writes: { entries: [] },
   };
   const client = new ClaimClient(host as never);
-  client.noteConflict(1000);
-  void client.take(former as never);
+  void client.take(former as never, { scope: "rows", holdMs: 2500 });
   await runtime.pass(1400 + 2000);
   void client.current!.renewAgainst(holderOfClaim(8, 0));
   expect(requests).toMatchObject([
@@ -30,9 +29,9 @@ test("a renewal keeps the end of a claim that had to wait for earlier writers", 
 });
 
 test.each([
-  ["conflict", ["t"]],
-  ["busy", []],
-] as const)("claims that end in %s lead to a claim of the tables %j", async (refusal, keys) => {
+  ["tables", ["t"]],
+  ["rows", []],
+] as const)("a claim of %s names the tables %j", async (scope, keys) => {
   const requests: ClaimRequest[] = [];
   const ask = async (_: number, { request }: { request: ClaimRequest }) => requests.push(request);
   const host = { runtime: new ManualRuntime(), clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
@@ -43,28 +42,51 @@ test.each([
     writes: { entries: [] },
   };
   const client = new ClaimClient(host as never);
-  for (let attempt = 0; attempt < 4; attempt++) {
-    client.noteConflict(10, refusal);
-    await client.take(former as never);
-  }
+  await client.take(former as never, { scope, holdMs: 500 });
   expect(requests.at(-1)!.keys).toEqual(keys);
 });
 
-test("only the sixth claim has the prefix of keys that vary, which splits no character", async () => {
+test("the prefix of keys that vary is claimed only when planned, and splits no character", async () => {
   const requests: ClaimRequest[] = [];
   const ask = async (_: number, { request }: { request: ClaimRequest }) => requests.push(request);
   const host = { runtime: new ManualRuntime(), clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
   const client = new ClaimClient(host as never);
   for (const emoji of "😀😁😂😃😄😅") {
     const reads = [{ key: "head" }, { key: `bucket/${emoji}` }];
-    client.noteConflict(10);
-    await client.take({
-      isolation: "serializable",
-      followKeys: () => ({ shardsOf: () => [0] }),
-      validations: () => [[0, { reads, ranges: [] }]],
-      writes: { entries: [] },
-    } as never);
+    const scope = emoji === "😅" ? "prefix" : "tables";
+    await client.take(
+      {
+        isolation: "serializable",
+        followKeys: () => ({ shardsOf: () => [0] }),
+        validations: () => [[0, { reads, ranges: [] }]],
+        writes: { entries: [] },
+      } as never,
+      { scope, holdMs: 500 },
+    );
   }
   const lows = requests.map(({ ranges }) => ranges.map(({ low }) => low));
   expect(lows).toEqual([[], [], [], [], [], ["bucket/"]]);
+});
+
+test.each([false, true])("a claim is released once and counts until then; early: %s", async (isEarly) => {
+  const runtime = new ManualRuntime();
+  const holds: number[] = [];
+  const ask = async (_: number, { request }: { request: ClaimRequest }) => holds.push(request.holdMs);
+  const host = { runtime, clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
+  const client = new ClaimClient(host as never);
+  const former = {
+    isolation: "serializable",
+    followKeys: () => ({}),
+    validations: () => [[0, { reads: [{ key: "k" }], ranges: [] }]],
+    writes: { entries: [] },
+  };
+  await client.take(former as never, { scope: "rows", holdMs: 500 });
+  await runtime.pass(10);
+  if (isEarly) client.release();
+  await runtime.pass(20);
+  const usedMs = isEarly ? 10 : 30;
+  expect(client.finishAttempt()).toEqual({ holdMs: 500, usedMs, wasReleasedEarly: isEarly });
+  expect(client.finishAttempt()).toBeUndefined();
+  await runtime.pass(0);
+  expect(holds).toEqual([500, 0]);
 });

@@ -6,30 +6,16 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { scanPlan } from "@khonsu/core/transactions";
-import { CLAIM_MAX_MS, type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
+import { type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
 import type { Validation } from "../../shard/validate.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import type { ClaimPlan, ClaimUsage } from "../retry-policy.ts";
 import type { SessionHost } from "../session-host.ts";
 import { onlyRowsOf } from "../write-intent.ts";
 
-/** Others wait for a claimant, so it must have had this many conflicts, over this many milliseconds. */
-const CONFLICTS_MIN = 2;
-const STARVED_MS = 1000;
-/** After this many conflicts despite a claim, each attempt probably uses other rows, so it claims tables. */
-const EXACT_CLAIMS_MAX = 2;
-/** After this many it also claims a prefix, which stops unrelated writers. Hot rows alone need fewer. */
-const CLAIMS_WITHOUT_PREFIX_MAX = 5;
 /** For more rows in one shard it claims their tables too, so that the leader does not stop to lock each. */
 const ROWS_MAX = 4096;
-/** A claim lasts this long beyond twice the last attempt, in milliseconds. */
-const SLACK_MS = 500;
-/**
- * A transaction requests no further claim after it has outlasted this many, or has had claims for this long.
- * Its body may be waiting for one of the writers that it holds back.
- */
-const OUTLASTED_CLAIMS_MAX = 2;
-const CLAIMED_MAX_MS = 2 * CLAIM_MAX_MS;
 
 type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
 
@@ -38,8 +24,8 @@ const NOTHING: Claimed = { keys: [], ranges: [], rows: [] };
 /** The claim of one attempt, in all shards. */
 class Claim implements OwnClaim {
   readonly token: number;
-  readonly holdMs: number;
-  readonly requestedAt: number;
+  readonly #holdMs: number;
+  readonly #requestedAt: number;
   readonly #host: SessionHost;
   readonly #since: CommitTimestamp;
   /** The last request to each shard. None rejects. */
@@ -48,12 +34,12 @@ class Claim implements OwnClaim {
   readonly #refusedBy = new Set<string>();
   /** Its time runs from the leaders' responses, which wait for earlier writers. */
   #grantedAt = 0;
-  #isReleased = false;
+  #releasedAt: number | undefined = undefined;
 
   constructor(host: SessionHost, since: CommitTimestamp, holdMs: number) {
     this.token = host.randomId();
-    this.holdMs = holdMs;
-    this.requestedAt = host.runtime.now();
+    this.#holdMs = holdMs;
+    this.#requestedAt = host.runtime.now();
     this.#host = host;
     this.#since = since;
   }
@@ -63,7 +49,7 @@ class Claim implements OwnClaim {
     this.#grantedAt = this.#host.runtime.now();
   }
 
-  #request(shard: number, claimed: Claimed, holdMs = this.holdMs): Promise<void> {
+  #request(shard: number, claimed: Claimed, holdMs = this.#holdMs): Promise<void> {
     const sent = this.#send(shard, { token: this.token, since: this.#since, holdMs, ...claimed });
     this.#requests.set(shard, { claimed, sent });
     return sent;
@@ -71,8 +57,8 @@ class Claim implements OwnClaim {
 
   async renewAgainst({ home: shard, random }: TransactionId): Promise<boolean> {
     const other = `${shard} ${random}`;
-    const leftMs = Math.ceil(this.#grantedAt + this.holdMs - this.#host.runtime.now());
-    if (this.#isReleased || this.#refusedBy.has(other)) return false;
+    const leftMs = Math.ceil(this.#grantedAt + this.#holdMs - this.#host.runtime.now());
+    if (this.#releasedAt !== undefined || this.#refusedBy.has(other)) return false;
     this.#refusedBy.add(other);
     const claimed = this.#requests.get(shard)?.claimed;
     await (claimed && leftMs > 0 ? this.#request(shard, claimed, leftMs) : this.#request(shard, NOTHING));
@@ -81,9 +67,18 @@ class Claim implements OwnClaim {
 
   /** A release that overtook its request would have no effect. */
   release(): void {
-    this.#isReleased = true;
+    if (this.#releasedAt !== undefined) return;
+    this.#releasedAt = this.#host.runtime.now();
     for (const [shard, { sent }] of this.#requests)
       void sent.then(() => this.#send(shard, releaseOf(this.token)));
+  }
+
+  /** Releases the claim, if that has not happened yet. */
+  finish(): ClaimUsage {
+    const wasReleasedEarly = this.#releasedAt !== undefined;
+    this.release();
+    const usedMs = Math.min(this.#holdMs, this.#releasedAt! - this.#requestedAt);
+    return { holdMs: this.#holdMs, usedMs, wasReleasedEarly };
   }
 
   async #send(shard: number, request: ClaimRequest): Promise<void> {
@@ -99,12 +94,6 @@ class Claim implements OwnClaim {
 export class ClaimClient {
   readonly #host: SessionHost;
   readonly #since: CommitTimestamp;
-  readonly #firstConflictAt: number;
-  #conflicts = 0;
-  #failedClaims = 0;
-  #outlastedClaims = 0;
-  #claimedMs = 0;
-  #attemptMs = 0;
   #current: Claim | undefined = undefined;
   /** The keys for which the last claim was made. */
   #keys: ReadonlySet<string> | undefined = undefined;
@@ -115,7 +104,6 @@ export class ClaimClient {
   constructor(host: SessionHost) {
     this.#host = host;
     this.#since = host.clock.next();
-    this.#firstConflictAt = host.runtime.now();
   }
 
   /** That of the current attempt. */
@@ -123,37 +111,12 @@ export class ClaimClient {
     return this.#current;
   }
 
-  /** Whether the next attempt needs a claim, and is likely to commit with one. */
-  get isWanted(): boolean {
-    const isStarving =
-      this.#conflicts >= CONFLICTS_MIN && this.#host.runtime.now() - this.#firstConflictAt >= STARVED_MS;
-    const isFutile = this.#outlastedClaims >= OUTLASTED_CLAIMS_MAX || this.#claimedMs >= CLAIMED_MAX_MS;
-    return isStarving && !isFutile && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
-  }
-
-  /**
-   * Called for an attempt that has lost to another transaction, before `end`.
-   *
-   * @param refusal "invalid" if it has failed a validation before its commit
-   */
-  noteConflict(attemptMs: number, refusal: ClusterState["refusal"] | "invalid" = "conflict"): void {
-    this.#conflicts++;
-    // Only an attempt that reaches certification shows how long a complete one takes.
-    const isEarly = refusal !== "conflict" && this.#attemptMs + SLACK_MS <= CLAIM_MAX_MS;
-    this.#attemptMs = isEarly ? Math.max(this.#attemptMs, attemptMs) : attemptMs;
-    if (this.#current === undefined) return;
-    if (attemptMs >= this.#current.holdMs) this.#outlastedClaims++;
-    // A wider claim would not remove a lock that is already there.
-    else if (refusal !== "busy") this.#failedClaims++;
-  }
-
   /** Resolves once the writers that came earlier have ended, and the host has seen their commits. */
-  take(former: ClusterState): Promise<void> {
-    const holdMs = Math.min(CLAIM_MAX_MS, Math.ceil(2 * this.#attemptMs) + SLACK_MS);
+  take(former: ClusterState, { holdMs, scope }: ClaimPlan): Promise<void> {
     this.#current = new Claim(this.#host, this.#since, holdMs);
     this.#noteKeys(former);
-    const prefix = this.#failedClaims < CLAIMS_WITHOUT_PREFIX_MAX ? undefined : this.#varyingPrefix;
-    return this.#current.take(claimsOf(former, this.#failedClaims >= EXACT_CLAIMS_MAX, prefix));
+    const prefix = scope === "prefix" ? this.#varyingPrefix : undefined;
+    return this.#current.take(claimsOf(former, scope !== "rows", prefix));
   }
 
   #noteKeys(state: ClusterState): void {
@@ -165,13 +128,15 @@ export class ClaimClient {
     this.#keys = keys;
   }
 
-  /** Releases the claim. */
-  end(): void {
-    const claim = this.#current;
-    if (claim === undefined) return;
-    this.#claimedMs += Math.min(claim.holdMs, this.#host.runtime.now() - claim.requestedAt);
+  release(): void {
+    this.#current?.release();
+  }
+
+  /** Called after each failed attempt. Releases its claim, and returns undefined if it had none. */
+  finishAttempt(): ClaimUsage | undefined {
+    const usage = this.#current?.finish();
     this.#current = undefined;
-    claim.release();
+    return usage;
   }
 }
 
