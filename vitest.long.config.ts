@@ -5,11 +5,13 @@ import { repositoryConfig } from "./tools/properties/src/repository-config.ts";
 /** Half an hour: the largest of these tests take minutes. */
 const HANGING_MS = 1_800_000;
 
+const { KHONSU_SEED = "new" } = process.env;
+
 export default mergeConfig(
   repositoryConfig,
   defineConfig({
     test: {
-      env: { KHONSU_LONG: "1", KHONSU_SEED: process.env.KHONSU_SEED ?? "new" },
+      env: { KHONSU_LONG: "1", KHONSU_SEED },
       testTimeout: HANGING_MS,
       hookTimeout: HANGING_MS,
     },

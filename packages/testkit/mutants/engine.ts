@@ -1,4 +1,4 @@
-// Mutants that drop the rules of the table engine one at a time. CI runs all of them for every commit, so the
+// Mutants that drop the rules of the table engine one at a time. To keep the suite quick, the
 // trial of each names the tests of core that notice it.
 
 import { type Mutant, type MutantSuite, testTrial, vitestTrial } from "../src/mutants/mutant.ts";

@@ -1,14 +1,13 @@
 /**
  * `pnpm properties [package…] [--seed N] [--minutes M] [--times N]` runs the property tests with new seeds.
- * The seeds are derived from the commit, or from the given seed. Each round has its own seed, and a test that
- * fails prints how to rerun it. See docs/internals/testing.md.
+ * Each round has its own seed, and a test that fails prints how to rerun it. See docs/internals/testing.md.
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { join, relative } from "node:path";
 import process from "node:process";
 import { Command, InvalidArgumentError } from "commander";
 import { type PackageFiles, propertyFiles } from "./property-files.ts";
-import { derivedSeed } from "./seed.ts";
+import { derivedSeed, newSeed } from "./seed.ts";
 
 interface Options {
   readonly seed?: number;
@@ -22,10 +21,10 @@ const VITEST = join(ROOT, "node_modules", "vitest", "vitest.mjs");
 await new Command("properties")
   .description("Runs the property tests of the repository with new seeds.")
   .argument("[packages...]", "the packages, by directory or by name (default: all)")
-  .option("--seed <n>", "the seed of the first round (default: derived from the git commit)", natural)
+  .option("--seed <n>", "the seed of the first round (default: a random one)", natural)
   .option(
     "--minutes <m>",
-    "run rounds repeatedly, and start no test after this many minutes (default: one round)",
+    "run rounds repeatedly, and start no package after this many minutes (default: one round)",
     positive,
   )
   .option("--times <n>", "number of runs of each property per round, each with a different seed", natural, 1)
@@ -34,14 +33,14 @@ await new Command("properties")
 
 function main(names: readonly string[], { seed, minutes, times }: Options): void {
   const packages = chosen(names);
-  const base = seed ?? commit();
+  const base = seed ?? newSeed();
   const until = minutes === undefined ? undefined : Date.now() + minutes * 60_000;
   const mayContinue = () => until === undefined || Date.now() < until;
   for (let round = 0; round === 0 || (until !== undefined && mayContinue()); round++) {
     const roundSeed = derivedSeed(base, round);
     process.stdout.write(`Round ${round + 1} of ${base}: KHONSU_SEED=${roundSeed}\n`);
     for (const one of packages) {
-      if (mayContinue() && !passes(one, roundSeed, times, until)) process.exitCode = 1;
+      if (mayContinue() && !passes(one, roundSeed, times)) process.exitCode = 1;
     }
   }
 }
@@ -50,15 +49,10 @@ function main(names: readonly string[], { seed, minutes, times }: Options): void
  * Runs a package's test files. The output of vitest goes to this process's output.
  * @returns whether all tests passed
  */
-function passes(
-  { directory, files }: PackageFiles,
-  seed: number,
-  times: number,
-  until = Number.POSITIVE_INFINITY,
-): boolean {
+function passes({ directory, files }: PackageFiles, seed: number, times: number): boolean {
   process.stdout.write(`\n${relative(ROOT, directory)}\n`);
   const parameters = ["run", "--reporter=dot", `--repeats=${times - 1}`, ...files];
-  const env = { ...process.env, KHONSU_SEED: String(seed), KHONSU_PROPERTIES_UNTIL: String(until) };
+  const env = { ...process.env, KHONSU_SEED: String(seed) };
   const { status, error } = spawnSync(process.execPath, [VITEST, ...parameters], {
     cwd: directory,
     env,
@@ -79,19 +73,6 @@ function chosen(names: readonly string[]): PackageFiles[] {
     );
   }
   return all.filter((one) => names.length === 0 || namesOf(one).some((name) => names.includes(name)));
-}
-
-/** The id of the commit that is checked out. Outside a repository it is the current time. */
-function commit(): string {
-  try {
-    return execFileSync("git", ["rev-parse", "--short=12", "HEAD"], {
-      cwd: ROOT,
-      encoding: "utf8",
-      stdio: "pipe",
-    }).trim();
-  } catch {
-    return new Date().toISOString();
-  }
 }
 
 function natural(text: string): number {

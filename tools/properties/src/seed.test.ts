@@ -18,7 +18,7 @@ test.each(["", "-1", "1.5", "0x10", "1e3", "seed", String(2 ** 31)])("%j is not 
 
 test("derived seeds are valid, and differ from their neighbours", () => {
   fc.assert(
-    fc.property(fc.oneof(fc.string(), fc.nat()), fc.nat(1000), (base, index) => {
+    fc.property(fc.nat(), fc.nat(1000), (base, index) => {
       const seed = derivedSeed(base, index);
       expect(seedFrom(String(seed), never)).toBe(seed);
       expect(derivedSeed(base, index)).toBe(seed);

@@ -4,13 +4,12 @@
  * `pnpm properties --times` has vitest repeat each test (`--repeats`). Each repetition has its own seed, and
  * a test without a property is not repeated. A test that fails prints how to rerun it.
  */
-import { randomInt } from "node:crypto";
 import { flushCompileCache, setSourceMapsSupport } from "node:module";
 import fc from "fast-check";
 import { beforeEach, chai } from "vitest";
 import "./plain-equality.ts";
 import "./resolve-once.ts";
-import { derivedSeed, seedFrom } from "./seed.ts";
+import { derivedSeed, newSeed, seedFrom } from "./seed.ts";
 
 // Vitest has Node read the source map of every dependency. The positions in our own sources need none.
 setSourceMapsSupport(false);
@@ -22,11 +21,9 @@ flushCompileCache();
 // misspelled matchers, as the type check does.
 chai.config.useProxy = false;
 
-const base = seedFrom(process.env.KHONSU_SEED, () => randomInt(2 ** 31 - 1));
+const base = seedFrom(process.env.KHONSU_SEED, newSeed);
 // Tests that have their own generators read the seed from the environment.
 process.env.KHONSU_SEED = String(base);
-/** The end of `pnpm properties --minutes`, in milliseconds of the system clock. No test begins later. */
-const until = Number(process.env.KHONSU_PROPERTIES_UNTIL ?? Number.POSITIVE_INFINITY);
 
 const attempts = new Map<string, number>();
 /** The tests in which a property has requested its seed. */
@@ -37,7 +34,6 @@ beforeEach((context) => {
   const attempt = attempts.get(id) ?? 0;
   attempts.set(id, attempt + 1);
   const mayEnd = result?.errors === undefined || result.errors.length === 0;
-  context.skip(mayEnd && Date.now() >= until, "the time is over");
   context.skip(mayEnd && attempt > 0 && !withProperty.has(id), "no property: once is enough");
   const seed = derivedSeed(base, attempt);
   fc.configureGlobal({

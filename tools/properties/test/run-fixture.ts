@@ -8,7 +8,7 @@ const VITEST = join(import.meta.dirname, "..", "..", "..", "node_modules", "vite
  * @returns the drawn values, one line for each property that failed, the printed seeds, and the whole output
  */
 export function run(env: NodeJS.ProcessEnv, ...parameters: string[]) {
-  const { KHONSU_SEED: _seed, KHONSU_PROPERTIES_UNTIL: _until, ...clean } = process.env;
+  const { KHONSU_SEED: _seed, ...clean } = process.env;
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [VITEST, "run", "--config", join(import.meta.dirname, "fixture", "vitest.config.ts"), ...parameters],

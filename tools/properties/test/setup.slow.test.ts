@@ -23,10 +23,6 @@ test("a run ends with its result on a line of its own", () => {
   expect(fixed.output).toMatch(/^2 passed, 1 failed$/m);
 });
 
-test("no test starts after the minutes of `pnpm properties`", () => {
-  expect(run({ KHONSU_PROPERTIES_UNTIL: "1" })).toMatchObject({ status: 0, drawn: [], held: 0, seen: [] });
-});
-
 test("a run names the file of a test that the machine cannot run, but not of one that a filter omits", () => {
   expect(run({ LACKS_PROGRAM: "1" }).output).toMatch(/^SKIPPED: tests of some.fixture.ts$/m);
   expect(fixed.output).not.toContain("SKIPPED");

@@ -10,7 +10,7 @@ import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { runKills } from "./kill-run.ts";
 
 const SEED = process.env.KHONSU_SEED ?? "1";
-const KILLS = howMany(1, 4);
+const KILLS = howMany(4, 12);
 
 test(`clients of three processes see one history through ${KILLS} kills, with seed ${SEED}`, async () => {
   const report = await runKills({

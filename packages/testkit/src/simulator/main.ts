@@ -2,6 +2,7 @@
 // docs/internals/testing.md.
 
 import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import process from "node:process";
 import { Command, InvalidArgumentError } from "commander";
 import { startProgress } from "./progress.ts";
@@ -36,7 +37,7 @@ const program = new Command("sim")
   .option("--seed <seed>", "run this one seed")
   .option("--minutes <m>", "start no new seed after this many minutes", positive)
   .option("--profile <name>", "draw all plans from this profile")
-  .option("--base <text>", "base from which seeds are derived (default: the git commit)")
+  .option("--base <text>", "base from which seeds are derived (default: a random one)")
   .option("--json", "print the report as JSON")
   .option("--shrink <attempts>", "maximum number of runs for shrinking a failure", natural, 300)
   .option("--trace <lines>", "last lines of the trace to print", natural, 80)
@@ -51,7 +52,7 @@ async function main(targetName: string, options: CommandLineOptions): Promise<vo
     const known = Object.entries(target.profiles).map(([name, description]) => `\n  ${name}: ${description}`);
     program.error(`There is no profile ${options.profile}. Those of ${targetName} are:${known.join("")}`);
   }
-  const base = options.base ?? commit().slice(0, 12);
+  const base = options.base ?? randomBytes(6).toString("hex");
   const seeds = options.seed === undefined ? derivedSeeds(base, options) : [options.seed];
   const deadlineMs = options.minutes === undefined ? undefined : Date.now() + options.minutes * 60_000;
   const startMs = Date.now();

@@ -15,12 +15,7 @@ export interface Misspelt {
 
 const PREFIX = "KHONSU_";
 /** Tests and tools of the repository read these variables. */
-const INTERNAL: ReadonlySet<string> = new Set([
-  "KHONSU_CHROMIUM",
-  "KHONSU_PROPERTIES_UNTIL",
-  "KHONSU_REWRITE",
-  "KHONSU_SEED",
-]);
+const INTERNAL: ReadonlySet<string> = new Set(["KHONSU_CHROMIUM", "KHONSU_REWRITE", "KHONSU_SEED"]);
 /** Kubernetes sets these variables in every container for a service whose name begins with "khonsu". */
 const OF_KUBERNETES =
   /_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$/;

@@ -1,4 +1,4 @@
-// The seeds that `pnpm test` runs: seeds that found a bug, with its description, and one of each profile. A
+// The seeds that `test:slow` runs: seeds that found a bug, with its description, and one of each profile. A
 // seed repeats the same run only as long as the code that draws plans does not change. Each seed still covers
 // a case that once mattered, or one that is hard to reach.
 

@@ -1,4 +1,3 @@
-import { someOf } from "@khonsu/properties/how-many";
 import { describe, expect, test } from "vitest";
 import { profiles } from "./profiles.ts";
 import { REGRESSION_SEEDS } from "./regression-seeds.ts";
@@ -11,7 +10,7 @@ async function run(seed: string, traceLinesMax = 0) {
 }
 
 describe("paxos under simulation", () => {
-  test.each(someOf(REGRESSION_SEEDS, 8).map(({ seed, found }) => [seed, found]))(
+  test.each(REGRESSION_SEEDS.map(({ seed, found }) => [seed, found]))(
     "seed %s stays fixed: %s",
     async (seed) => {
       const { failure } = await run(seed);
@@ -19,7 +18,7 @@ describe("paxos under simulation", () => {
     },
   );
 
-  test.each(someOf(Object.keys(profiles), 8))(
+  test.each(Object.keys(profiles))(
     "profile %s holds",
     async (profile) => {
       const { failure, counts } = await run(`${profile}:fixed`);
@@ -32,7 +31,7 @@ describe("paxos under simulation", () => {
   test(
     "the same seed gives the same trace, observed or not",
     async () => {
-      for (const seed of someOf(["twice-1", "wiped-disk:twice", "membership-churn:twice"], 3)) {
+      for (const seed of ["twice-1", "wiped-disk:twice", "membership-churn:twice"]) {
         const first = await run(seed, 100);
         const second = await run(seed, 100);
         const unobserved = await run(seed);
