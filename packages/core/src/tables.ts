@@ -83,8 +83,8 @@ export { areInterchangeable, batchOfProjected, ClientRows, emptyTable } from "./
 export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
 export { RowList } from "./values/row-list.ts";
 export type { AddedRows } from "./values/rows.ts";
-export { changeRows, keyedBy, tableBy } from "./values/rows-by-key.ts";
-export { combiningForTable, isCopiedForTable } from "./values/stored-value.ts";
+export { changeRows, keyedBy } from "./values/rows-by-key.ts";
+export { combiningForTable, isCopiedForTable, tableBy } from "./values/stored-value.ts";
 export { differenceSince, type TableVersion } from "./values/table-difference.ts";
 export {
   applyTableChange,

@@ -9,12 +9,11 @@ import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { isBulk, isBulkBatch } from "../engine/batch-rows.ts";
 import { isKhonsuError } from "../errors.ts";
-import { keyColumnIndex } from "../table/key-column.ts";
 import type { Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
 import { Rows } from "./rows.ts";
 import { changingEach, deleteRows } from "./rows-by-key.ts";
-import { appendRows, type StoredValue, tableOver, tableToChange } from "./stored-value.ts";
+import { appendRows, type StoredValue, tableBy, tableToChange } from "./stored-value.ts";
 import { definitionOf, withDefinition } from "./table-writes.ts";
 
 /** It decides which of several duplicates is reported, so all releases must agree on it. */
@@ -109,7 +108,7 @@ function* changingLargeParts(
     if (!parts.some(hasManyRows)) return undefined;
     const isOnCopy = hasManyRows(parts[0]!) && isBulk(parts[0]!.list.batch.numRows, value.numRows);
     if (!isOnCopy && !mayChangeInPlace) return undefined;
-    let table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
+    let table = tableToChange(value, keyColumn, key);
     yield* table.indexingKeys(key);
     yield* table.verifying(key);
     // TX-40: the vote may still need this of the earlier version.
@@ -180,11 +179,11 @@ function* areAllNew(table: Rows, parts: readonly RecordBatch[], key: string): St
 }
 
 function* checkingDistinct(table: Rows, rows: RecordBatch, key: string): Steps<void> {
-  const own = tableOver(rows, keyColumnIndex(rows.schema, table.keyColumn, key));
+  const { declaration, keyColumn } = table;
   // The definition selects the error code.
-  yield* (table.declaration === undefined ? own : withDefinition(own, table.declaration, key)).indexingKeys(
-    key,
-  );
+  const own =
+    declaration === undefined ? tableBy(rows, keyColumn, key) : withDefinition(rows, declaration, key);
+  yield* own.indexingKeys(key);
 }
 
 function* merging(table: Rows, parts: readonly RecordBatch[], isUpsert: boolean, key: string): Steps<Rows> {

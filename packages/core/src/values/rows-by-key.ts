@@ -6,12 +6,11 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { deletionsOf } from "../engine/batch-rows.ts";
-import { isSameKeyName } from "../row-codec/composite-key.ts";
-import { keyColumnIndex } from "../table/key-column.ts";
+import { isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { ChangePart } from "./change-part.ts";
 import { Rows } from "./rows.ts";
-import { appendRows, type StoredValue, tableOver, tableToChange, tableToUpsert } from "./stored-value.ts";
+import { appendRows, type StoredValue, tableBy, tableToChange, tableToUpsert } from "./stored-value.ts";
 
 /**
  * The column by which rows of the value were changed last; undefined if the value was written whole.
@@ -34,7 +33,7 @@ export function findRows(
   keyColumn: string,
   key: string,
 ): RecordBatch {
-  const table = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
+  const table = tableBy(value, keyColumn, key);
   return table.lookUp("schema" in keys ? keysIn(keys, keyColumn, key) : keys, key).rows;
 }
 
@@ -52,7 +51,7 @@ export function deleteRows(
   key: string,
   isLogged = false,
 ): StoredValue {
-  const table = tableToChange(value, keyColumnIndex(value.schema, keyColumn, key), keyColumn);
+  const table = tableToChange(value, keyColumn, key);
   return table.apply(deletionsOf(keysIn(keys, keyColumn, key)), [], key, isLogged);
 }
 
@@ -92,12 +91,5 @@ export function* changingEach(
 /** The value under the name that its key has after a change, if it is a table with that key. @internal */
 export function keyedBy(value: StoredValue | undefined, keyColumn: string): Rows | undefined {
   const hasKey = value instanceof Rows && isSameKeyName(value.keyColumn, keyColumn);
-  return hasKey ? tableToChange(value, value.column, keyColumn) : undefined;
-}
-
-/** The value as a table by a key column. @internal */
-export function tableBy(value: StoredValue, keyColumn: string, key: string): Rows {
-  if (value instanceof Rows && value.keyColumn === keyColumn) return value;
-  const rows = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
-  return rows === value ? rows : rows.keyedAs(keyColumn);
+  return hasKey ? value.keyedAs(keyNameAfter(value.keyColumn, keyColumn)) : undefined;
 }

@@ -151,19 +151,37 @@ function isCombinedInSteps(value: StoredValue | undefined): value is ChunkedValu
   return tablesOfChunks.has(value) || (value.numRows > COMBINED_ROWS && value.chunks().length > 1);
 }
 
-/** As `tableOver`, with the name that its key has after a change by `keyColumn`. */
-export function tableToChange(value: StoredValue, column: KeyColumns, keyColumn: string): Rows {
-  const table = tableOver(value, column);
-  return table.keyedAs(keyNameAfter(table === value ? table.keyColumn : undefined, keyColumn));
+/**
+ * As `tableOver`, by the name of the key column.
+ *
+ * @throws KhonsuError as `keyColumnIndex`
+ * @internal
+ */
+export function tableBy(value: StoredValue, keyColumn: string, key: string): Rows {
+  if (value instanceof Rows && value.keyColumn === keyColumn) return value;
+  const rows = tableOver(value, keyColumnIndex(value.schema, keyColumn, key));
+  return rows === value ? rows : rows.keyedAs(keyColumn);
+}
+
+/** As `tableBy`, with the name that its key has after a change by `keyColumn`. */
+export function tableToChange(value: StoredValue, keyColumn: string, key: string): Rows {
+  const table = tableBy(value, keyColumn, key);
+  return table === value ? table.keyedAs(keyNameAfter(table.keyColumn, keyColumn)) : table;
 }
 
 /** As `tableToChange`, by a column that the rows must have too. */
 export function tableToUpsert(value: StoredValue, rows: RecordBatch, keyColumn: string, key: string): Rows {
-  return tableToChange(value, keyColumns(value, rows, keyColumn, key), keyColumn);
+  keyColumns(value, rows, keyColumn, key);
+  return tableToChange(value, keyColumn, key);
 }
 
 /** The position of the key column, which the value and the rows must have. */
-function keyColumns(value: StoredValue, rows: RecordBatch, keyColumn: string, key: string): KeyColumns {
+export function keyColumns(
+  value: StoredValue,
+  rows: RecordBatch,
+  keyColumn: string,
+  key: string,
+): KeyColumns {
   const column = keyColumnIndex(value.schema, keyColumn, key);
   if (rows.schema !== value.schema) keyColumnIndex(rows.schema, keyColumn, key);
   return column;

@@ -17,7 +17,15 @@ import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { planTableChange, type TableChange } from "../table/table-change.ts";
 import { Rows } from "./rows.ts";
-import { appendRows, chunksOf, fromChunks, type StoredValue, tableOver } from "./stored-value.ts";
+import {
+  appendRows,
+  chunksOf,
+  fromChunks,
+  keyColumns,
+  type StoredValue,
+  tableBy,
+  tableOver,
+} from "./stored-value.ts";
 
 /** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
@@ -31,7 +39,6 @@ export function definitionOf(value: StoredValue | undefined): TableDefinition | 
  * @internal
  */
 export function declaredTable(rows: StoredValue, definition: TableDefinition, key: string): Rows {
-  if (definitionOf(rows) === definition) return (rows as Rows).verify(key);
   return withDefinition(rows, definition, key).verify(key);
 }
 
@@ -44,7 +51,7 @@ export function declaredTable(rows: StoredValue, definition: TableDefinition, ke
  */
 export function withDefinition(rows: StoredValue, definition: TableDefinition, key: string): Rows {
   checkIndexes(rows.schema, definition);
-  const table = tableOver(rows, keyColumnIndex(rows.schema, keyNameOf(definition.key), key));
+  const table = tableBy(rows, keyNameOf(definition.key), key);
   return table.redefined({ schema: table.schema, sources: undefined, definition });
 }
 
@@ -101,8 +108,7 @@ export function conformRows(
   if (keyColumn !== undefined) checkKeyColumn(base, keyColumn, key);
   if (doRowsFit(base.schema, rows.schema)) return rows;
   if (keyColumn === undefined) return conformBatch(declaredSchema(base.schema), rows, key, { isPartial });
-  const column = keyColumnIndex(base.schema, keyColumn, key);
-  keyColumnIndex(rows.schema, keyColumn, key);
+  const column = keyColumns(base, rows, keyColumn, key);
   const replaced = (): Replaced => {
     const keys = keysIn(rows, keyColumn, key).map((each, row) => (isNew(row) ? null : each));
     const found = tableOver(base, column).lookUp(keys, key);
@@ -142,10 +148,9 @@ export function applyTableChange(
   };
   const plan = planTableChange(facts, change, key);
   if (plan === undefined) return base as Rows;
-  const value = base ?? emptyBatchOf(plan.schema);
-  const keyColumns = (facts?.definition ?? plan.definition).key;
-  const table = tableOver(value, keyColumnIndex(value.schema, keyNameOf(keyColumns), key));
-  return table.redefined(plan, copiesIndexes);
+  // The plan may rename the key of a declared table.
+  const keyColumn = keyNameOf((facts?.definition ?? plan.definition).key);
+  return tableBy(base ?? emptyBatchOf(plan.schema), keyColumn, key).redefined(plan, copiesIndexes);
 }
 
 /** Smaller chunks are combined, because each takes at least one chunk of the table. */
