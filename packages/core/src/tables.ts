@@ -18,7 +18,7 @@ export {
 } from "./row-api/batch-table.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
-export { describeTable, headOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
+export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {
   type ListOptions,
   type LoadOptions,

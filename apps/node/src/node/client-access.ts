@@ -16,7 +16,7 @@ import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
 import { memoryLimit } from "./memory-limit.ts";
 import type { Telemetry } from "./metrics/telemetry.ts";
-import { type ResourceGuard, withinRoom } from "./resource-guard.ts";
+import { type ResourceGuard, withResourceGuard } from "./resource-guard.ts";
 
 /** @throws TransportError `KHONSU_INVALID_OPTION` */
 export function clientAccess(
@@ -25,14 +25,14 @@ export function clientAccess(
   { log, meter }: Telemetry,
   isServing: () => boolean,
   authenticate: TokenFile | undefined,
-  room: ResourceGuard,
+  resources: ResourceGuard,
 ): ClientRoutes {
   const { browserOrigins, limits, tls } = config;
   const bytesMax = requestBytesMax(config);
   const { heldBytesMax, callBytesTotalMax, replyBytesMax } = DEFAULT_CLIENT_LIMITS;
   return clientRoutes({
     shards: meter.shards(node.router),
-    coordinator: meter.coordinator(withinRoom(node.coordinators, room)),
+    coordinator: meter.coordinator(withResourceGuard(node.coordinators, resources)),
     clock: node.clock,
     runtime: systemRuntime,
     describe: () => describe(config, directory.state),

@@ -54,7 +54,7 @@ import type { NodeStatus } from "./node-status.ts";
 import { bareHost, ownAddress } from "./own-address.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
 import { RecordFile } from "./record-file.ts";
-import { ResourceGuard, withinRoom } from "./resource-guard.ts";
+import { ResourceGuard, withResourceGuard } from "./resource-guard.ts";
 import type { RunningNode } from "./running-node.ts";
 import { HostCheck } from "./security/host-check.ts";
 import { isOpenToPeers, OPEN_TO_PEERS } from "./security/open-to-peers.ts";
@@ -93,7 +93,7 @@ export class KhonsuNode implements RunningNode {
   readonly #groups: HostedGroups;
   readonly #reporter: ClusterReporter;
   readonly #held = new HeldResponses({ runtime: systemRuntime });
-  readonly #room: ResourceGuard;
+  readonly #resources: ResourceGuard;
   readonly #startedAt = Date.now();
   #peers: PeerNetwork | undefined;
   #server: RunningServer | undefined;
@@ -121,7 +121,7 @@ export class KhonsuNode implements RunningNode {
     this.#peerProtocol = peerProtocol;
     const { cluster, data, limits, log, node } = config;
     const { memoryPercent = MEMORY_PERCENT_DEFAULT } = limits;
-    this.#room = new ResourceGuard({
+    this.#resources = new ResourceGuard({
       memoryPercent,
       disk: new FreeSpace(data),
       storedBytes: (key) =>
@@ -224,12 +224,12 @@ export class KhonsuNode implements RunningNode {
     return new ClusterSession({
       shards: wrap(meter.shards(node.router)),
       coordinator: meter.coordinator(
-        limited(withinRoom(node.coordinators, this.#room), this.#config.limits.messageBytes),
+        limited(withResourceGuard(node.coordinators, this.#resources), this.#config.limits.messageBytes),
       ),
       clock: node.clock,
       runtime: systemRuntime,
       advisoryLocks: node.advisoryLocks,
-      hasMemoryFor: (estimate) => this.#room.hasMemoryFor(estimate),
+      hasMemoryFor: (estimate) => this.#resources.hasMemoryFor(estimate),
     });
   }
 
@@ -477,9 +477,9 @@ export class KhonsuNode implements RunningNode {
       uploads: {
         // A client's request also has a frame, and a limit that is 64 KiB lower.
         pieceBytesMax: this.#config.limits.messageBytes - 65 * 1024,
-        refusal: (addedBytes, totalBytes) => this.#room.uploadRefusal(addedBytes, totalBytes),
+        refusal: (addedBytes, totalBytes) => this.#resources.uploadRefusal(addedBytes, totalBytes),
       },
-      hasMemoryFor: (estimate) => this.#room.hasMemoryFor(estimate),
+      hasMemoryFor: (estimate) => this.#resources.hasMemoryFor(estimate),
     });
     await member.record.countStart(Math.floor(systemRuntime.random() * 2 ** 32), Date.now());
     // Set before this node listens, so that no link is made without the check of its disk.
@@ -514,7 +514,14 @@ export class KhonsuNode implements RunningNode {
     const isServing = (): boolean => this.status().ready;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
     if (authenticator !== undefined) this.#reloaded.set("tokens", authenticator);
-    const clients = clientAccess(this.#config, member, this.#telemetry, isServing, authenticator, this.#room);
+    const clients = clientAccess(
+      this.#config,
+      member,
+      this.#telemetry,
+      isServing,
+      authenticator,
+      this.#resources,
+    );
     const access = { authenticator, needsCertificate: tls?.clientCa !== undefined };
     const flights = flightAccess({
       session: () => this.session(),

@@ -3,7 +3,7 @@ import type { CommitCoordinator } from "@khonsu/cluster";
 import type { ShardTransaction } from "@khonsu/cluster/internal";
 import { KhonsuError } from "@khonsu/core";
 import { expect, test } from "vitest";
-import { ResourceGuard, withinRoom } from "./resource-guard.ts";
+import { ResourceGuard, withResourceGuard } from "./resource-guard.ts";
 
 const MIB = 2 ** 20;
 
@@ -16,7 +16,7 @@ function commitOf(kind: "put" | "merge" | "delete" | "ensure") {
 
 test("a node near its memory or disk limit accepts only deletions, until there is room", async () => {
   const state = { now: 0, usedBytes: 89 * MIB, disk: undefined as KhonsuError | undefined };
-  const room = new ResourceGuard({
+  const resources = new ResourceGuard({
     memoryPercent: 90,
     memory: () => ({ usedBytes: state.usedBytes, limitBytes: 100 * MIB }),
     disk: { refusal: () => state.disk },
@@ -24,7 +24,7 @@ test("a node near its memory or disk limit accepts only deletions, until there i
   });
   const done = { kind: "inDoubt" } as const;
   const inner: CommitCoordinator = { commit: async () => done, recover: async () => done };
-  const { commit, recover } = withinRoom(inner, room);
+  const { commit, recover } = withResourceGuard(inner, resources);
   const id = { birth: 1, random: 1, home: 0 };
   const outcomes = () =>
     Promise.all(
@@ -65,10 +65,10 @@ test.each([
   [{ deleted: new Uint8Array(8) }, "inDoubt"],
 ])("a node without room rejects new rows but allows deletes (%#)", async (step, result) => {
   const inner = { commit: async () => ({ kind: "inDoubt" }) } as unknown as CommitCoordinator;
-  const room = new ResourceGuard({ memoryPercent: 0, disk: { refusal: () => undefined }, now: () => 0 });
+  const resources = new ResourceGuard({ memoryPercent: 0, disk: { refusal: () => undefined }, now: () => 0 });
   const writes = [{ key: "a", operation: { kind: "rows", steps: [step] } }];
   const requests = new Map([[0, { writes } as unknown as ShardTransaction]]);
-  const commit = withinRoom(inner, room).commit({ birth: 1, random: 1, home: 0 }, requests);
+  const commit = withResourceGuard(inner, resources).commit({ birth: 1, random: 1, home: 0 }, requests);
   expect(
     await commit.then(
       ({ kind }) => kind,
@@ -79,22 +79,24 @@ test.each([
 
 test("UP-5: an upload is rejected once its pieces or its commit would not fit, with the limit", () => {
   const memory = () => ({ usedBytes: 40 * MIB, limitBytes: 100 * MIB });
-  const roomOf = (memoryPercent: number) =>
+  const guardOf = (memoryPercent: number) =>
     new ResourceGuard({ memoryPercent, memory, disk: { refusal: () => undefined }, now: () => 0 });
-  expect(roomOf(90).uploadRefusal(20 * MIB, 20 * MIB)).toBeUndefined();
-  expect(roomOf(90).uploadRefusal(MIB, 30 * MIB)).toMatch(/30 MiB of rows needs 61 MiB .* 40 MiB of 100 MiB/);
-  expect(roomOf(50).uploadRefusal(11 * MIB, 11 * MIB)).toContain("limits.memoryPercent is 50");
+  expect(guardOf(90).uploadRefusal(20 * MIB, 20 * MIB)).toBeUndefined();
+  expect(guardOf(90).uploadRefusal(MIB, 30 * MIB)).toMatch(
+    /30 MiB of rows needs 61 MiB .* 40 MiB of 100 MiB/,
+  );
+  expect(guardOf(50).uploadRefusal(11 * MIB, 11 * MIB)).toContain("limits.memoryPercent is 50");
 });
 
 test("SH-24: memory that is retained has to stay below the percentage at which writes are refused", () => {
   const memory = () => ({ usedBytes: 80 * MIB, limitBytes: 100 * MIB });
-  const room = new ResourceGuard({
+  const resources = new ResourceGuard({
     memoryPercent: 90,
     memory,
     disk: { refusal: () => undefined },
     now: () => 0,
   });
   const fits = (mebibytes: number, isRetained: boolean) =>
-    room.hasMemoryFor({ heapBytes: 0, bufferBytes: mebibytes * MIB, isRetained });
+    resources.hasMemoryFor({ heapBytes: 0, bufferBytes: mebibytes * MIB, isRetained });
   expect([fits(15, false), fits(15, true), fits(5, true)]).toEqual([true, false, true]);
 });

@@ -19,7 +19,7 @@ export interface MemoryUse {
   readonly limitBytes: number;
 }
 
-export interface RoomOptions {
+export interface ResourceGuardOptions {
   /** The share of the memory, in percent, above which no data is added. */
   readonly memoryPercent: number;
   readonly disk: Pick<FreeSpace, "refusal">;
@@ -48,12 +48,12 @@ const WRITE_BYTES = 512;
 const COMMIT_COPIES = 2;
 
 export class ResourceGuard {
-  readonly #options: RoomOptions;
+  readonly #options: ResourceGuardOptions;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #addedBytes = 0;
   #refusal: ClusterError | undefined;
 
-  constructor(options: RoomOptions) {
+  constructor(options: ResourceGuardOptions) {
     this.#options = options;
   }
 
@@ -126,14 +126,14 @@ export class ResourceGuard {
 }
 
 /** @returns a coordinator that commits transactions that add data only while there is room */
-export function withinRoom(inner: CommitCoordinator, room: ResourceGuard): CommitCoordinator {
+export function withResourceGuard(inner: CommitCoordinator, resources: ResourceGuard): CommitCoordinator {
   return {
     commit: (id, requests) => {
       const parts = [...requests.values()];
-      const full = room.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
+      const full = resources.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
       const refusal =
-        room.writeRefusal() ??
-        (full !== undefined && parts.some((part) => addsData(part, room)) ? full : undefined);
+        resources.writeRefusal() ??
+        (full !== undefined && parts.some((part) => addsData(part, resources)) ? full : undefined);
       return refusal === undefined ? inner.commit(id, requests) : Promise.reject(refusal);
     },
     recover: (id, participants) => inner.recover(id, participants),
@@ -151,12 +151,14 @@ function writtenBytes({ writes }: ShardTransaction): number {
   return bytes;
 }
 
-function addsData({ writes }: ShardTransaction, room: ResourceGuard): boolean {
+function addsData({ writes }: ShardTransaction, resources: ResourceGuard): boolean {
   return writes.some(({ key, operation }) =>
     operation.kind === "rows"
       ? operation.steps.some(({ put }) => put !== undefined)
       : operation.kind === "merge" ||
-        (operation.kind === "put" && !isEmptyTable(operation.value) && !room.isSmaller(key, operation.value)),
+        (operation.kind === "put" &&
+          !isEmptyTable(operation.value) &&
+          !resources.isSmaller(key, operation.value)),
   );
 }
 

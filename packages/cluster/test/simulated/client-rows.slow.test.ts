@@ -138,7 +138,7 @@ test("AV-24: rows with an ordered dictionary are written and read by range as ba
     );
     const found = session.transact(async (tx) => {
       const table = batchTableOf(tx, "t")!;
-      return table.between((await table.head())!, keyIndexOf("id"), undefined, undefined, 9);
+      return table.between((await table.metadata())!, keyIndexOf("id"), undefined, undefined, 9);
     });
     expect(Task.rows(await cluster.runtime.settle(found))).toEqual(rows);
   }));

@@ -190,10 +190,10 @@ test("a prefetched row also serves a read by an inferred key of the same column"
   withClient(async ({ afterConflict, requests }) => {
     const found = await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
       const table = batchTableOf(tx, EVEN)!;
-      const head = { ...(await table.head())!, keyColumn: table.inferredKey("id") };
+      const metadata = { ...(await table.metadata())!, keyColumn: table.inferredKey("id") };
       requests.length = 0;
       const index = { name: "", on: ["id"], unique: true };
-      return Counter.rows(await table.matching(head, index, Counter.toBatch([{ id: 2, count: 0 }])));
+      return Counter.rows(await table.matching(metadata, index, Counter.toBatch([{ id: 2, count: 0 }])));
     });
     expect(found).toEqual([{ id: 2, count: 2 }]);
     expect(requests).toEqual([]);

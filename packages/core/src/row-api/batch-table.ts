@@ -39,7 +39,7 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
-  head(): MaybePromise<TableMetadata | undefined>;
+  metadata(): MaybePromise<TableMetadata | undefined>;
   noteHeadRead(): void;
   /** @param isLookup as for `TableAccess.find`, also in `select` and `readAll` */
   find(
@@ -125,7 +125,9 @@ export class BatchTable {
     return this.#access.defaultKey;
   }
 
-  /** The name under which to change rows by a column that no program has made the key. Call `head` first. */
+  /**
+   * The name under which to change rows by a column that no program has made the key. Call `metadata` first.
+   */
   inferredKey(column: string): string {
     return this.#access.keepsInferredKeys() ? inferredKey(column) : column;
   }
@@ -136,11 +138,11 @@ export class BatchTable {
   }
 
   /** It does not count as a read of the rows. */
-  async head(): Promise<TableMetadata | undefined> {
-    return this.#access.head();
+  async metadata(): Promise<TableMetadata | undefined> {
+    return this.#access.metadata();
   }
 
-  /** Makes the result of `head` count as a read, unless the transaction has ended (RW-21). */
+  /** Makes the result of `metadata` count as a read, unless the transaction has ended (RW-21). */
   noteHeadRead(): void {
     this.#access.noteHeadRead();
   }
@@ -165,13 +167,13 @@ export class BatchTable {
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
-  matching(head: TableMetadata, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
+  matching(metadata: TableMetadata, index: IndexDefinition, given: RecordBatch): Promise<RecordBatch> {
     const values = toRecordBatch(given);
     this.heap?.checkHeap(values.numRows * HEAP_BYTES.comparedKey);
     const keys = keysIn(values, keyNameOf(index.on), this.#name);
     const wanted = new Map<KeyValue, number>();
     for (const [row, key] of keys.entries()) if (key !== null) wanted.set(key, row);
-    return this.#lookUp(head, index, values, wanted, false);
+    return this.#lookUp(metadata, index, values, wanted, false);
   }
 
   /**
@@ -180,7 +182,7 @@ export class BatchTable {
    * @param low one row with the first columns of the index; undefined for no bound
    */
   async between(
-    head: TableMetadata,
+    metadata: TableMetadata,
     index: IndexDefinition,
     low: RecordBatch | undefined,
     high: RecordBatch | undefined,
@@ -194,7 +196,7 @@ export class BatchTable {
       isReverse: false,
       limit,
     };
-    return (await this.#access.select(head.keyColumn!, query, isLookup)) ?? emptyBatchOf(head.schema);
+    return (await this.#access.select(metadata.keyColumn!, query, isLookup)) ?? emptyBatchOf(metadata.schema);
   }
 
   /**
@@ -206,7 +208,7 @@ export class BatchTable {
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */
   async replace(
-    head: TableMetadata,
+    metadata: TableMetadata,
     keyColumn: string,
     before: RecordBatch,
     after: RecordBatch,
@@ -220,10 +222,10 @@ export class BatchTable {
     const keepsKeys = shareColumns(before, after, primary);
     const keys = keepsKeys ? [] : keysIn(rows, keyColumn, name);
     if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
-    const unique = head.definition?.indexes.filter((index) => index.unique) ?? [];
+    const unique = metadata.definition?.indexes.filter((index) => index.unique) ?? [];
     for (const index of [primary, ...unique])
       if (!shareColumns(before, after, index))
-        await this.#checkUnique({ ...head, keyColumn }, index, old, rows);
+        await this.#checkUnique({ ...metadata, keyColumn }, index, old, rows);
     const kept = new Set(old.numRows === 0 ? [] : keys);
     const replaced = new Set(keepsKeys ? [] : keysIn(old, keyColumn, name));
     const deleted = [...replaced].filter((key) => !kept.has(key)) as KeyValue[];
@@ -240,7 +242,7 @@ export class BatchTable {
     });
   }
 
-  async #checkUnique(head: TableMetadata, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
+  async #checkUnique(metadata: TableMetadata, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
     const [name, columns] = [this.#name, keyNameOf(index.on)];
     const violated = (key: KeyValue) => {
       const shown = describeKey(rows.schema, keyColumnIndex(rows.schema, columns, name), key);
@@ -254,13 +256,13 @@ export class BatchTable {
     }
     for (const key of keysIn(old, columns, name)) added.delete(key!);
     if (added.size === 0) return;
-    const taken = await this.#lookUp(head, index, rows, added, true);
+    const taken = await this.#lookUp(metadata, index, rows, added, true);
     if (taken.numRows > 0) throw violated(keysIn(taken, columns, name)[0]!);
   }
 
   /** @param wanted the keys of the values, each with its row in `values` */
   async #lookUp(
-    head: TableMetadata,
+    metadata: TableMetadata,
     index: IndexDefinition,
     values: RecordBatch,
     wanted: ReadonlyMap<KeyValue, number>,
@@ -269,17 +271,20 @@ export class BatchTable {
     const [access, name] = [this.#access, this.#name];
     if (wanted.size > LOOKUPS_MAX && !(access.isLocal && index.name === "")) {
       const value = await access.readAll(isLookup);
-      if (value === undefined) return emptyBatchOf(head.schema);
+      if (value === undefined) return emptyBatchOf(metadata.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
     if (index.name === "")
-      return (await access.find(head.keyColumn!, [...wanted.keys()], isLookup)) ?? emptyBatchOf(head.schema);
+      return (
+        (await access.find(metadata.keyColumn!, [...wanted.keys()], isLookup)) ??
+        emptyBatchOf(metadata.schema)
+      );
     const lookUp = (row: number) => {
       const bound = values.slice(row, row + 1);
-      return this.between(head, index, bound, bound, Number.POSITIVE_INFINITY, isLookup);
+      return this.between(metadata, index, bound, bound, Number.POSITIVE_INFINITY, isLookup);
     };
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
-    return found.length === 0 ? emptyBatchOf(head.schema) : concatWidening(found);
+    return found.length === 0 ? emptyBatchOf(metadata.schema) : concatWidening(found);
   }
 }
 

@@ -39,7 +39,7 @@ export const EMBEDDED_TABLES: TableSource<TransactionState> = {
 };
 
 /** The columns and the key that a value has for the transaction. It reads rows only if they decide these. */
-export function readHead(state: TransactionState, name: string): TableMetadata | undefined {
+export function readMetadata(state: TransactionState, name: string): TableMetadata | undefined {
   let value: Value | undefined = definingValue(state, name);
   noteDefinitionRead(state, name);
   const entry = state.entry(name);
@@ -71,7 +71,7 @@ export function readHead(state: TransactionState, name: string): TableMetadata |
 /** @throws KhonsuError as `rowTypeOf` */
 export function storedRowType(state: TransactionState, name: string): SomeRowType<Row> {
   try {
-    return rowTypeOf(name, readHead(state, name), state.policy.keyColumn);
+    return rowTypeOf(name, readMetadata(state, name), state.policy.keyColumn);
   } catch (error) {
     throw noteRefusal(state, name, error);
   }
@@ -80,14 +80,14 @@ export function storedRowType(state: TransactionState, name: string): SomeRowTyp
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {
   const open = (keyColumn: string) => {
     state.checkUsable(scope);
-    return OpenTable.of(state, name, keyColumn, readHead(state, name)!.schema);
+    return OpenTable.of(state, name, keyColumn, readMetadata(state, name)!.schema);
   };
   return {
     defaultKey: state.policy.keyColumn,
     isLocal: true,
     isWritten: () => state.entry(name) !== undefined,
     keepsInferredKeys: () => true,
-    head: () => readHead(state, name),
+    metadata: () => readMetadata(state, name),
     noteHeadRead: () => {
       if (state.status === "open") noteDependency(state, name);
     },

@@ -41,15 +41,15 @@ let lastBuilder: QueryBuilder | undefined;
  */
 export function queryBuilder<R extends object>(
   type: SomeRowType<R>,
-  head: TableMetadata,
+  metadata: TableMetadata,
   index: string,
   table: string,
 ): QueryBuilder {
-  if (lastBuilder?.isFor(type, head, index, table) === true) return lastBuilder;
+  if (lastBuilder?.isFor(type, metadata, index, table) === true) return lastBuilder;
   const builders = buildersOf(type);
   let builder = builders.get(index);
-  if (builder?.isFor(type, head, index, table) !== true) {
-    builder = new QueryBuilder(type as unknown as AnyRowType, head, index, table);
+  if (builder?.isFor(type, metadata, index, table) !== true) {
+    builder = new QueryBuilder(type as unknown as AnyRowType, metadata, index, table);
     builders.set(index, builder);
   }
   lastBuilder = builder;
@@ -59,7 +59,7 @@ export function queryBuilder<R extends object>(
 /** Builds queries on one index of tables with one schema and definition, from the values of one row type. */
 export class QueryBuilder {
   readonly #type: AnyRowType;
-  readonly #head: TableMetadata;
+  readonly #metadata: TableMetadata;
   readonly #index: string;
   readonly #on: readonly string[];
   /** The indexed columns, and then the other columns of the key. */
@@ -68,26 +68,29 @@ export class QueryBuilder {
   /** The table's name if its key is not that of the row type. Ranges without values still work then. */
   readonly #otherKeyOf: string | undefined;
 
-  constructor(type: AnyRowType, head: TableMetadata, index: string, table: string) {
-    const key = head.definition?.key ?? type.keyColumns;
-    const on = index === "" ? key : head.definition?.indexes.find(({ name }) => name === index)?.on;
-    if (on === undefined) throw unknownIndex(table, index, head.definition);
+  constructor(type: AnyRowType, metadata: TableMetadata, index: string, table: string) {
+    const key = metadata.definition?.key ?? type.keyColumns;
+    const on = index === "" ? key : metadata.definition?.indexes.find(({ name }) => name === index)?.on;
+    if (on === undefined) throw unknownIndex(table, index, metadata.definition);
     if (index !== "") checkSameColumns(type.indexes[index]?.on, on, index, table);
     this.#otherKeyOf = index === "" && keyNameOf(type.keyColumns) !== keyNameOf(on) ? table : undefined;
-    // The head may be a table, which the builder must not keep in memory.
-    this.#head = { schema: head.schema, definition: head.definition, keyColumn: undefined };
+    // The metadata may be a table, which the builder must not keep in memory.
+    this.#metadata = { schema: metadata.schema, definition: metadata.definition, keyColumn: undefined };
     this.#type = type;
     this.#index = index;
     this.#on = on;
     this.#columns = entryColumns(key, on);
-    this.#converters = this.#columns.map((column) => converterOf(type, head, column));
+    this.#converters = this.#columns.map((column) => converterOf(type, metadata, column));
   }
 
   isFor(type: object, { schema, definition }: TableMetadata, index: string, table: string): boolean {
-    const head = this.#head;
+    const metadata = this.#metadata;
     if (this.#otherKeyOf !== undefined && this.#otherKeyOf !== table) return false;
     return (
-      type === this.#type && index === this.#index && schema === head.schema && definition === head.definition
+      type === this.#type &&
+      index === this.#index &&
+      schema === metadata.schema &&
+      definition === metadata.definition
     );
   }
 
@@ -165,9 +168,13 @@ function checkSameColumns(
 }
 
 /** A column that the row type lacks takes the plain values of its Arrow type. */
-function converterOf(type: AnyRowType, head: TableMetadata, column: string): (value: unknown) => SortValue {
+function converterOf(
+  type: AnyRowType,
+  metadata: TableMetadata,
+  column: string,
+): (value: unknown) => SortValue {
   const own = type.format.names.indexOf(column);
-  const { schema } = own < 0 ? head : type;
+  const { schema } = own < 0 ? metadata : type;
   const position = own < 0 ? schema.fields.findIndex(({ name }) => name === column) : own;
   const codec = codecsOf(schema)[position]!;
   const read = plainSortReader(schema, position);

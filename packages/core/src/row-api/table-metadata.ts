@@ -22,7 +22,7 @@ export interface TableMetadata {
 }
 
 /** @internal */
-export function headOf(value: StoredValue | undefined): TableMetadata | undefined {
+export function metadataOf(value: StoredValue | undefined): TableMetadata | undefined {
   return value && { schema: value.schema, definition: definitionOf(value), keyColumn: keyColumnOf(value) };
 }
 
@@ -63,22 +63,22 @@ const knownTypes = new WeakMap<Schema, Map<string, SomeRowType<Row>>>();
  */
 export function rowTypeOf(
   name: string,
-  head: TableMetadata | undefined,
+  metadata: TableMetadata | undefined,
   defaultKey: string | undefined,
 ): SomeRowType<Row> {
   const table = JSON.stringify(name);
-  if (head === undefined) {
+  if (metadata === undefined) {
     throw new KhonsuError(
       "KHONSU_KEY_COLUMN_MISSING",
       `Cannot use ${table} without a row type: there is no such table`,
     );
   }
-  const { schema, keyColumn = schema.fields.find((field) => field.name === defaultKey)?.name } = head;
+  const { schema, keyColumn = schema.fields.find((field) => field.name === defaultKey)?.name } = metadata;
   if (keyColumn === undefined) {
     const message = `Cannot use ${table} without a row type: it has no key. Call defineTable(${table}, { key })`;
     throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", message);
   }
-  return typeByKey(head, plainKeyName(keyColumn));
+  return typeByKey(metadata, plainKeyName(keyColumn));
 }
 
 function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {

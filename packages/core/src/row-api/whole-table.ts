@@ -18,7 +18,7 @@ import type { MergeOptions, TransactionContext } from "../transaction/transactio
 import type { ScopedState } from "../transaction/transaction-state.ts";
 import { KeyedTable, rowPolicy } from "./keyed-table.ts";
 import type { TableAccess, TableSource } from "./table-access.ts";
-import { headOf, rowTypeOf } from "./table-metadata.ts";
+import { metadataOf, rowTypeOf } from "./table-metadata.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
 
@@ -32,7 +32,7 @@ export function wholeTable(
   const policy = rowPolicy(DEFAULT_POLICY, options);
   const apply = <T>(batch: RecordBatch | undefined, method: (table: AnyTable) => T): T => {
     const source = new BatchSource(batch);
-    const used = type ?? rowTypeOf(name, headOf(batch), policy.keyColumn);
+    const used = type ?? rowTypeOf(name, metadataOf(batch), policy.keyColumn);
     const result = method(new KeyedTable(source, state, state.scope, name, used, policy));
     const draft = new Draft(name, batch, NEWEST, batch);
     if (source.buffer !== undefined) draft.change(source.buffer);

@@ -6,7 +6,7 @@
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteSet } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
-import { describeTable, headOf } from "../row-api/table-metadata.ts";
+import { describeTable, metadataOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
@@ -124,7 +124,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    */
   describeTable(key: string): MaybePromise<TableDescription | undefined> {
     const read = (this as unknown as TransactionContext).read(key);
-    return andThen(read, (batch) => batch && describeTable(headOf(batch)!, batch.numRows));
+    return andThen(read, (batch) => batch && describeTable(metadataOf(batch)!, batch.numRows));
   }
 
   get status(): TransactionStatus {

@@ -19,7 +19,7 @@ import { checkKey } from "../key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
-import { EMBEDDED_TABLES, embeddedBatches, readHead, storedRowType } from "../row-api/embedded-tables.ts";
+import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "../row-api/embedded-tables.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import { describeTable } from "../row-api/table-metadata.ts";
@@ -337,14 +337,14 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   override describeTable(key: string): TableDescription | undefined {
     const state = this.#state;
     state.checkUsable(this.#scope);
-    const head = readHead(state, key);
-    if (head?.keyColumn === undefined)
-      return head && describeTable(head, readContents(state, this.#scope, key, true)!.numRows);
-    const open = OpenTable.of(state, key, head.keyColumn, head.schema);
+    const metadata = readMetadata(state, key);
+    if (metadata?.keyColumn === undefined)
+      return metadata && describeTable(metadata, readContents(state, this.#scope, key, true)!.numRows);
+    const open = OpenTable.of(state, key, metadata.keyColumn, metadata.schema);
     const rowCount = open.count(0, { index: "", low: FIRST, high: LAST });
     // Buffered deletions have columns, but create no table.
     const isAbsent = rowCount === 0 && definingValue(state, key) === undefined && !this.has(key);
-    return isAbsent ? undefined : describeTable(head, rowCount);
+    return isAbsent ? undefined : describeTable(metadata, rowCount);
   }
 
   /** @internal */

@@ -37,7 +37,7 @@ export async function ingest(
     // The rows are not read, so that writers of other rows do not conflict with the ingest.
     const table = await readShape(snapshot, { key });
     // Without this read, rows for a table without a key would create it again after a concurrent DROP TABLE.
-    if (table?.head?.keyColumn === undefined) await snapshot.tx.has(key);
+    if (table?.metadata?.keyColumn === undefined) await snapshot.tx.has(key);
     if (table === undefined && target.ifAbsent === "fail") {
       throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${JSON.stringify(key)}`);
     }
@@ -61,7 +61,7 @@ export async function ingest(
       const { tx, written } = snapshot;
       const table = await check(snapshot);
       // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
-      if (isShared && isAdded && table?.head?.definition && rows.numRows <= LOOKUPS_MAX)
+      if (isShared && isAdded && table?.metadata?.definition && rows.numRows <= LOOKUPS_MAX)
         return new TableWriter(snapshot, key, table).insert(rows.batch!);
       const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
       await snapshot.write(mode === "write" ? [{ key }] : [], () => rows.writeIn(tx, { mode }));

@@ -96,7 +96,7 @@ async function attempt(
     else if (replacesSomeColumns(target)) {
       const keyed = writer.withKey();
       // Rows cannot be looked up by a key that the table does not have yet.
-      const isRead = table.isRead || shape.head!.keyColumn === undefined;
+      const isRead = table.isRead || shape.metadata!.keyColumn === undefined;
       const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
       const runResolving: RunOn = (value) => runOn(context, plan, resolving, value, parameters);
       rows = await insertResolving(keyed, resolving, runResolving, readAll);
@@ -110,7 +110,7 @@ async function attempt(
     }
   } else {
     // Assigning to an inferred key rewrites the whole table, since the new values may repeat.
-    const keyColumn = shape.head?.keyColumn;
+    const keyColumn = shape.metadata?.keyColumn;
     const isKeyLost =
       keyColumn !== undefined &&
       shape.constraints.length === 0 &&

@@ -50,11 +50,15 @@ export class TableWriter {
 
   /** The stored rows that equal one of `rows` in a unique index. */
   async matching(index: IndexDefinition, rows: RecordBatch): Promise<RecordBatch> {
-    return toRecordBatch(await this.#table!.matching(this.shape.head!, index, rows));
+    return toRecordBatch(await this.#table!.matching(this.shape.metadata!, index, rows));
   }
 
-  async replace(old: RecordBatch, rows: RecordBatch, keyColumn = this.shape.head!.keyColumn!): Promise<void> {
-    await this.#table!.replace(this.shape.head!, keyColumn, old, rows, (overwritten, write) =>
+  async replace(
+    old: RecordBatch,
+    rows: RecordBatch,
+    keyColumn = this.shape.metadata!.keyColumn!,
+  ): Promise<void> {
+    await this.#table!.replace(this.shape.metadata!, keyColumn, old, rows, (overwritten, write) =>
       this.#apply([overwritten], write),
     );
   }
@@ -63,7 +67,7 @@ export class TableWriter {
     const { tx } = this.#snapshot;
     const none = rows.slice(0, 0);
     if (this.shape.constraints.length > 0) return this.replace(none, rows);
-    if (this.shape.head?.keyColumn === undefined) {
+    if (this.shape.metadata?.keyColumn === undefined) {
       // Without this read, the rows would create the table again after a concurrent DROP TABLE.
       await tx.has(this.#key);
       return this.#apply([], () => tx.append(this.#key, rows));
@@ -79,12 +83,16 @@ export class TableWriter {
 
   /** A writer for which the table has a key: its own, or else the one that INSERT OR REPLACE infers. */
   withKey(): TableWriter {
-    const { head, constraints, schemaOfRows: schema } = this.shape;
+    const { metadata, constraints, schemaOfRows: schema } = this.shape;
     if (constraints.length > 0) return this;
     const keyColumn = this.#inferredKey();
     if (keyColumn === undefined || positionsIn(schema, keyIndexOf(keyColumn).on).includes(-1))
       throw needsKey("INSERT OR REPLACE");
-    const shape = { ...this.shape, head: { ...head!, keyColumn }, constraints: [keyIndexOf(keyColumn)] };
+    const shape = {
+      ...this.shape,
+      metadata: { ...metadata!, keyColumn },
+      constraints: [keyIndexOf(keyColumn)],
+    };
     return new TableWriter(this.#snapshot, this.#key, shape);
   }
 
@@ -100,7 +108,7 @@ export class TableWriter {
       const steps = [
         () => tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn }),
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
-        () => !isImplicit && this.shape.head?.keyColumn === undefined && tx.has(this.#key),
+        () => !isImplicit && this.shape.metadata?.keyColumn === undefined && tx.has(this.#key),
       ];
       return this.#apply([], () => atomically(tx, steps));
     }
@@ -125,10 +133,10 @@ export class TableWriter {
     const changed = values && changedRows(batches, changedAt, values);
     const positions = changed?.positions ?? [...new Set(changedAt)].sort((a, b) => a - b);
     const total = batches.reduce((sum, { numRows }) => sum + numRows, 0);
-    const { head, constraints } = this.shape;
+    const { metadata, constraints } = this.shape;
     if (isWhole && changed === undefined && positions.length === total)
       return this.#write(narrowed(batches[0]!.slice(0, 0)));
-    const keyColumn = isWhole ? this.#keyOfWhole(batches) : head!.keyColumn;
+    const keyColumn = isWhole ? this.#keyOfWhole(batches) : metadata!.keyColumn;
     const old = changed?.old ?? takeRows(batches, positions);
     const movesKeys =
       values?.schema.fields.some(({ name }) => name === plainKeyName(keyColumn ?? "")) === true;
@@ -143,8 +151,8 @@ export class TableWriter {
 
   /** The key, or the store's key column if it is unique among these rows. */
   #keyOfWhole(batches: readonly RecordBatch[]): string | undefined {
-    const { head } = this.shape;
-    if (head === undefined || head.definition !== undefined) return head?.keyColumn;
+    const { metadata } = this.shape;
+    if (metadata === undefined || metadata.definition !== undefined) return metadata?.keyColumn;
     const keyColumn = this.#inferredKey();
     if (keyColumn === undefined) return undefined;
     try {
@@ -161,9 +169,9 @@ export class TableWriter {
 
   /** The working key, or else the store's key column as an inferred one. */
   #inferredKey(): string | undefined {
-    const { head, schemaOfRows: schema } = this.shape;
+    const { metadata, schemaOfRows: schema } = this.shape;
     const column = schema.metadata.has(NO_KEY) ? undefined : this.#table?.defaultKey;
-    return head?.keyColumn ?? (column === undefined ? undefined : this.#table!.inferredKey(column));
+    return metadata?.keyColumn ?? (column === undefined ? undefined : this.#table!.inferredKey(column));
   }
 
   #write(rows: RecordBatch): Promise<void> {

@@ -25,7 +25,7 @@ export async function alterTable(
   const { snapshot } = context;
   const { tx, write } = snapshot;
   const { key } = table;
-  const definition = table.head?.definition;
+  const definition = table.metadata?.definition;
   if (change.kind === "add") return addColumn(context, table, change.column, change.ifNotExists);
   if (change.kind === "key") {
     if (definition !== undefined) throw invalid("The table already has a primary key");
@@ -76,7 +76,7 @@ async function addColumn(
     throw takenName(field.name);
   }
   const schema = new Schema([field]);
-  const definition = table.head?.definition;
+  const definition = table.metadata?.definition;
   if (definition !== undefined && field.nullable && field.metadata.size === 0)
     return write([], () => tx.defineTable(table.key, { schema, key: definition.key, reuseNames: true }));
   const old = await rowsOf(context, table.key);

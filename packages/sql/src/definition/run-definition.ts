@@ -108,7 +108,7 @@ async function rowsOfQuery(
 async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex): Promise<void> {
   const table = (await findTable(snapshot, statement.table, false))!;
   const { name, unique } = statement;
-  if (table.head?.definition?.indexes.some((index) => isSameName(index.name, name))) {
+  if (table.metadata?.definition?.indexes.some((index) => isSameName(index.name, name))) {
     if (statement.ifNotExists) return;
     throw new SqlError("KHONSU_SQL_INVALID", `The table already has an index ${JSON.stringify(name)}`);
   }

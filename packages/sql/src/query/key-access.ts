@@ -31,11 +31,11 @@ export async function fetchByKey(
   shape: TableShape,
   parameters: RecordBatch | undefined,
 ): Promise<RecordBatch | undefined> {
-  const { head, schemaOfRows: schema } = shape;
-  if (plan.conditions.length === 0 || head?.keyColumn === undefined) return undefined;
+  const { metadata, schemaOfRows: schema } = shape;
+  if (plan.conditions.length === 0 || metadata?.keyColumn === undefined) return undefined;
   const table = batchTableOf(tx, plan.tables[0]!.ref.key!)!;
-  const key = keyIndexOf(head.keyColumn);
-  const indexes = [key, ...(head.definition?.indexes ?? [])];
+  const key = keyIndexOf(metadata.keyColumn);
+  const indexes = [key, ...(metadata.definition?.indexes ?? [])];
   const runs = Array.from({ length: parameters?.numRows ?? 1 }, (_, row) =>
     valuesOf(plan, shape, parameters, row),
   );
@@ -49,15 +49,15 @@ export async function fetchByKey(
         index,
         points.flatMap((each) => each!),
       );
-      return toRecordBatch(await table.matching(head, index, wanted));
+      return toRecordBatch(await table.matching(metadata, index, wanted));
     }
-    if (head.definition === undefined || runs.length > 1) return undefined;
+    if (metadata.definition === undefined || runs.length > 1) return undefined;
     const [range] = indexes.map((index) => rangeOf(index, runs[0]!)).sort((a, b) => b.rank - a.rank);
     if (range!.rank === 0) return undefined;
     const [low, high] = [range!.low, range!.high].map((bound) =>
       bound.length === 0 ? undefined : batchFor(schema, range!.index, [bound]),
     );
-    const rows = await table.between(head, range!.index, low, high, RANGE_ROWS_MAX + 1);
+    const rows = await table.between(metadata, range!.index, low, high, RANGE_ROWS_MAX + 1);
     return rows.numRows > RANGE_ROWS_MAX ? undefined : toRecordBatch(rows);
   } catch (error) {
     // A constant does not fit its column, or an earlier release allowed a duplicate in a working key.

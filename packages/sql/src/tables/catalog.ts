@@ -39,7 +39,7 @@ export async function primaryKeyOf(
 ): Promise<readonly string[]> {
   if (indexes.length > 0) return indexes[0]!.on;
   const table = batchTableOf(tx, key);
-  const keyColumn = (await table?.head())?.keyColumn;
+  const keyColumn = (await table?.metadata())?.keyColumn;
   if (keyColumn !== undefined) return keyIndexOf(keyColumn).on;
   const inferred = table?.defaultKey ?? "id";
   return !schema.metadata.has(NO_KEY) && schema.fields.some(({ name }) => name === inferred)

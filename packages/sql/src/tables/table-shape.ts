@@ -21,7 +21,7 @@ export interface TableShape {
   readonly schemaOfRows: Schema;
   readonly columns: readonly Column[];
   /** Undefined unless it is one key of a store that reads and writes single rows. */
-  readonly head: TableMetadata | undefined;
+  readonly metadata: TableMetadata | undefined;
   /** The primary key and the unique indexes that a change must obey. The key comes first. */
   readonly constraints: readonly IndexDefinition[];
 }
@@ -39,34 +39,35 @@ export function noteShapesRead(tx: TransactionContext): void {
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
   snapshot.reads?.push(ref);
   const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
-  const head = await table?.head();
-  if (head !== undefined && snapshot.isImplicit !== true)
+  const metadata = await table?.metadata();
+  if (metadata !== undefined && snapshot.isImplicit !== true)
     seenTables.set(snapshot.tx, (seenTables.get(snapshot.tx) ?? new Map()).set(ref.key, table));
-  if (head !== undefined) return cachedShapeOf(head);
+  if (metadata !== undefined) return cachedShapeOf(metadata);
   const schema = ref.isList ? catalogSchema(ref.view) : (await readValue(snapshot, ref))?.schema;
-  return schema && { schemaOfRows: schema, columns: columnsOf(schema), head, constraints: [] };
+  return schema && { schemaOfRows: schema, columns: columnsOf(schema), metadata, constraints: [] };
 }
 
 /** The versions of a table share their schema object until its columns change. */
 const shapes = new WeakMap<Schema, TableShape>();
 
-function cachedShapeOf(head: TableMetadata): TableShape {
-  const known = shapes.get(head.schema);
-  const isSame = known?.head?.definition === head.definition && known?.head?.keyColumn === head.keyColumn;
-  const shape = known !== undefined && isSame ? { ...known, head } : shapeOf(head);
-  shapes.set(head.schema, shape);
+function cachedShapeOf(metadata: TableMetadata): TableShape {
+  const known = shapes.get(metadata.schema);
+  const isSame =
+    known?.metadata?.definition === metadata.definition && known?.metadata?.keyColumn === metadata.keyColumn;
+  const shape = known !== undefined && isSame ? { ...known, metadata } : shapeOf(metadata);
+  shapes.set(metadata.schema, shape);
   return shape;
 }
 
-function shapeOf(head: TableMetadata): TableShape {
-  const schema = ownSchema(head.schema);
-  const { definition, keyColumn } = head;
+function shapeOf(metadata: TableMetadata): TableShape {
+  const schema = ownSchema(metadata.schema);
+  const { definition, keyColumn } = metadata;
   const key = keyColumn === undefined || isInferredKey(keyColumn) ? [] : [keyIndexOf(keyColumn)];
   const constraints = [...key, ...(definition?.indexes.filter(({ unique }) => unique) ?? [])];
   const columns = columnsOf(schema).map((column, i) =>
     definition?.key.includes(schema.fields[i]!.name) ? { ...column, isNullable: false } : column,
   );
-  return { schemaOfRows: schema, columns, head, constraints };
+  return { schemaOfRows: schema, columns, metadata, constraints };
 }
 
 /** Whether a plan for one shape also holds for the other. */

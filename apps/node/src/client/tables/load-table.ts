@@ -166,7 +166,7 @@ async function commit(
 
 /** Declaring the others again would make them optional or required, as they are in the file. */
 async function newColumns(tx: TransactionContext, key: string, schema: Schema): Promise<Schema> {
-  const stored = (await batchTableOf(tx, key)!.head())?.schema.names;
+  const stored = (await batchTableOf(tx, key)!.metadata())?.schema.names;
   return stored === undefined ? schema : schema.select(schema.names.filter((name) => !stored.includes(name)));
 }
 
@@ -178,9 +178,9 @@ async function upsertKey(
 ): Promise<Pick<LoadOptions, "keyColumn">> {
   const table = batchTableOf(tx, key)!;
   const column = how.keyColumn ?? table.defaultKey;
-  const head = await table.head();
+  const metadata = await table.metadata();
   const usesOwnKey =
-    how.keyColumn === undefined && head?.keyColumn !== undefined && !isInferredKey(head.keyColumn);
-  const isKey = usesOwnKey || head?.definition !== undefined || head?.keyColumn === column;
+    how.keyColumn === undefined && metadata?.keyColumn !== undefined && !isInferredKey(metadata.keyColumn);
+  const isKey = usesOwnKey || metadata?.definition !== undefined || metadata?.keyColumn === column;
   return isKey || !column ? {} : { keyColumn: table.inferredKey(column) };
 }

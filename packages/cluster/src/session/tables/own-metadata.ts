@@ -6,8 +6,8 @@ import {
   ClientRows,
   definitionOf,
   emptyBatchOf,
-  headOf,
   keyNameAfter,
+  metadataOf,
   replaceRows,
   type TableMetadata,
   withDefinition,
@@ -77,7 +77,7 @@ function metadataAfter(
     const keepsDefinition =
       state.writes.get(key)!.ownsDefinition !== true && committed?.definition !== undefined;
     if (keepsDefinition) return committed;
-    return metadataAfterRows(headOf(intent.value)!, intent.rows?.onlyRows);
+    return metadataAfterRows(metadataOf(intent.value)!, intent.rows?.onlyRows);
   }
   const rows = onlyRowsOf(intent);
   return rows !== undefined && committed !== undefined
@@ -118,7 +118,7 @@ function metadataAfterStep(
   if (known !== undefined && known[0] === before) return known[1];
   const after =
     "change" in step
-      ? headOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
+      ? metadataOf(applyTableChange(before && emptyTableOf(before, key), step.change, key))
       : { schema: step.rows.schema, definition: undefined, keyColumn: step.keyColumn };
   metadataOfStep.set(step, [before, after]);
   return after;

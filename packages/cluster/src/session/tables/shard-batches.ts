@@ -8,7 +8,7 @@ import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
-/** `BatchTable` reads rows only after `head` has found the table. */
+/** `BatchTable` reads rows only after `metadata` has found the table. */
 export function shardBatches(state: ClusterState, scope: number, key: string): BatchAccess {
   const { operations } = state;
   const policy = rowPolicy(state.policy, undefined);
@@ -19,7 +19,7 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     heap: state.host,
     isWritten: () => state.writes.get(key) !== undefined,
     keepsInferredKeys: () => state.supportsTables(key),
-    head: () =>
+    metadata: () =>
       operations.modify(
         async () => ownMetadata(state, key),
         (metadata) => metadata,
