@@ -17,7 +17,8 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-2-write-drops-definition",
-    description: "In an embedded store, `write` replaces the definition together with the rows.",
+    trial: testTrial("testkit", "src/transaction-suite/transaction-suite.test.ts", "TB-2: write keeps"),
+    description: "`write` replaces the definition together with the rows.",
     file: core("engine/draft.ts"),
     search: "definition === undefined || definitionOf(rows) === definition",
     replace: "definition !== null",
