@@ -198,9 +198,9 @@ const mutants: readonly Mutant[] = [
     name: "tx-52-record-at-any-version",
     trial: RECORDS,
     description: "A shard that has nodes of earlier releases applies a change record.",
-    file: shard("state-machine.ts"),
-    search: "this.#featureVersion < SHORT_SCHEMA_VERSION",
-    replace: "this.#featureVersion < 0",
+    file: shard("legacy/without-records.ts"),
+    search: "version >= SHORT_SCHEMA_VERSION",
+    replace: "version >= 0",
   },
   {
     name: "tx-52-record-to-watch",

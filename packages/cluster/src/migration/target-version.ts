@@ -33,8 +33,9 @@ export class TargetVersion {
 
   /** Whether the target accepts a chunk in fragments. It switches if all nodes support them. */
   async takesFragments(): Promise<boolean> {
-    if (this.#known < WIDENING_VERSION) await this.#request(this.#known);
-    return this.#known >= WIDENING_VERSION;
+    const isKnown = (): boolean => this.#known >= WIDENING_VERSION;
+    if (!isKnown()) await this.#request(this.#known);
+    return isKnown();
   }
 
   async #request(atLeast: number): Promise<void> {

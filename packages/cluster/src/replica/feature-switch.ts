@@ -33,9 +33,13 @@ export class FeatureSwitch {
     this.#options = options;
   }
 
+  get #isLatest(): boolean {
+    return this.#options.log.machine.featureVersion >= LATEST_VERSION;
+  }
+
   /** Switches to the highest version that all nodes know. Never rejects; the log shows the result. */
   attempt(): Promise<void> {
-    if (this.#options.log.machine.featureVersion >= LATEST_VERSION) return Promise.resolve();
+    if (this.#isLatest) return Promise.resolve();
     this.#attempt ??= this.#run();
     return this.#attempt;
   }
@@ -47,9 +51,8 @@ export class FeatureSwitch {
    */
   attemptFor(transaction: ShardTransaction): Promise<void> | undefined {
     const { log, runtime } = this.#options;
-    const { featureVersion } = log.machine;
-    if (featureVersion >= LATEST_VERSION) return undefined;
-    if (requiredVersion(transaction) > featureVersion) return this.attempt();
+    if (this.#isLatest) return undefined;
+    if (requiredVersion(transaction) > log.machine.featureVersion) return this.attempt();
     if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
     const attempt = this.attempt();
     // A node that does not respond must not delay commits more than once.

@@ -279,11 +279,12 @@ export class ShardReplica {
       await consensus.readBarrier();
       return { kind: "featureVersion", version: log.machine.featureVersion };
     }
+    const lacksRows = (): boolean => log.machine.featureVersion < ROWS_VERSION;
     // At the start of a cluster this waits for a leader.
-    if (log.machine.featureVersion < ROWS_VERSION) await consensus.readBarrier();
+    if (lacksRows()) await consensus.readBarrier();
     const refusal = epoch === undefined ? undefined : log.machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;
-    if (log.machine.featureVersion < ROWS_VERSION) {
+    if (lacksRows()) {
       if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
       await this.#features.attempt();
     } else if (epoch !== undefined && consensus.status().isLeader) {

@@ -17,13 +17,7 @@ import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
-import {
-  OMITTED_VALUES_VERSION,
-  RECORDS_VERSION,
-  ROWS_VERSION,
-  SHORT_SCHEMA_VERSION,
-  TABLES_VERSION,
-} from "../shard/feature-versions.ts";
+import { TABLES_VERSION } from "../shard/feature-versions.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
 import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
 import type { PointRead, RowsRead } from "../shard/transaction.ts";
@@ -32,10 +26,11 @@ import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
-import { hasReported, probeVersion, reportedVersion, versionOfOwner } from "./reported-versions.ts";
+import { probeVersion, reportedFeatures, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
+import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
@@ -300,7 +295,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
       if (probe !== undefined && consistency === "strict" && isolation !== "read-committed") await probe;
       const omitsLargeValues =
-        (!needsValue && hasReported(host.shards, part.shard, OMITTED_VALUES_VERSION)) || undefined;
+        (!needsValue && reportedFeatures(host.shards, part.shard).omittedValues) || undefined;
       const { entries } = await this.fetch(part, { keys: [key], ranges: [], omitsLargeValues });
       if (entries[0]!.isOmitted && this.isFresh && this.reads.requests === 1) this.freshKey = key;
       return toSeen(part.shard, entries[0]!);
@@ -578,10 +573,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The read with the shortest format of rows that its shard knows. */
   withFormat(read: RowsRead, shard = this.host.shards.placement.shardOf(read.key)): RowsRead {
-    const version = reportedVersion(this.host.shards, shard);
-    const takesRecords = version >= RECORDS_VERSION || undefined;
-    const takesShortSchema = version >= SHORT_SCHEMA_VERSION || undefined;
-    return { ...read, takesRecords, takesShortSchema };
+    const { records, shortSchema } = reportedFeatures(this.host.shards, shard);
+    return { ...read, takesRecords: records || undefined, takesShortSchema: shortSchema || undefined };
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
@@ -595,16 +588,16 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async takesRows(key: string): Promise<boolean> {
     const request = { wanted: TABLES_VERSION, mayCall: this.consistency !== "available" };
     const version = await versionOfOwner(this.host, key, request);
-    return (version ?? this.#reportedVersion(key)) >= ROWS_VERSION;
+    return (version === undefined ? this.#reportedFeatures(key) : featuresOf(version)).rows;
   }
 
   /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */
   supportsTables(key: string): boolean {
-    return this.#reportedVersion(key) >= TABLES_VERSION;
+    return this.#reportedFeatures(key).tables;
   }
 
-  #reportedVersion(key: string): number {
-    return reportedVersion(this.host.shards, this.host.shards.placement.shardOf(key));
+  #reportedFeatures(key: string): ShardFeatures {
+    return reportedFeatures(this.host.shards, this.host.shards.placement.shardOf(key));
   }
 
   get tables(): TableReads {

@@ -4,12 +4,6 @@ import type { ConflictResolution } from "@khonsu/core";
 import type { AddedRows, PendingRow } from "@khonsu/core/internal";
 import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
 import { checkRows, decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
-import {
-  MIXED_ROWS_VERSION,
-  RECORDS_VERSION,
-  SHORT_SCHEMA_VERSION,
-  TABLES_VERSION,
-} from "../shard/feature-versions.ts";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
 import type {
   Baseline,
@@ -18,6 +12,7 @@ import type {
   RowsStep,
   MergeStep as SentStep,
 } from "../shard/transaction.ts";
+import type { ShardFeatures } from "./shard-features.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
 /** Each run may cost an Arrow stream. More are grouped, which changes the order of new rows. */
@@ -41,22 +36,22 @@ export function toRowsOperation(
   { isReadBack, policy }: WriteIntent,
   step: AddedRows | ClientRows,
   baseline: Baseline,
-  version: number,
+  features: ShardFeatures,
 ): RowsOperation {
   if (!(step instanceof ClientRows)) {
     const onConflict = namedResolution(policy.onConflict);
     const steps = [{ put: encode(step.rows), deleted: undefined, onConflict, baseline, isReadBack }];
     return { kind: "rows", keyColumn: step.keyColumn!, steps, isDefaultKey: step.isDefaultKey || undefined };
   }
-  const supportsTables = version >= TABLES_VERSION;
+  const supportsTables = features.tables;
   const steps = groupsOf(step).map((changes): RowsStep => {
     const first = changes[0]!;
     // A step either puts rows or deletes them.
     const isDeletion = first.cells === undefined;
     const projected = step.project(changes);
-    const mayShorten = version >= SHORT_SCHEMA_VERSION;
-    const record =
-      version >= RECORDS_VERSION ? RowList.encode(projected.schema, projected.rows, mayShorten) : undefined;
+    const record = features.records
+      ? RowList.encode(projected.schema, projected.rows, features.shortSchema)
+      : undefined;
     const bytes = record ?? encode(batchOfProjected(projected));
     return {
       put: isDeletion ? undefined : bytes,
@@ -136,11 +131,11 @@ export function deletesRows(step: MergeStep, supportsTables: boolean): boolean {
  */
 export function toMerge(
   steps: readonly MergeStep[],
-  version: number,
+  features: ShardFeatures,
   isWhole: boolean,
   columns: Uint8Array | undefined,
 ): KeyOperation | undefined {
-  const supportsTables = version >= TABLES_VERSION;
+  const supportsTables = features.tables;
   if (steps.some((step) => deletesRows(step, supportsTables))) return undefined;
   const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
     const { keyColumn } = step;
@@ -157,7 +152,7 @@ export function toMerge(
       rows: encode(batchOfProjected(step.project(run))),
       keyColumn,
       isPartial,
-      isContinued: (number > 0 && version >= MIXED_ROWS_VERSION) || undefined,
+      isContinued: (number > 0 && features.mixedRows) || undefined,
     }));
   });
   if (columns !== undefined) sent.unshift({ ...sent[0]!, rows: columns });

@@ -5,12 +5,11 @@
 import { isSameKeyName } from "@khonsu/core/tables";
 import { type AdvisoryLockRequest, LOCK_SHARD } from "../ports/advisory-lock-request.ts";
 import type { LockResponse } from "../ports/messages.ts";
-import { LOCK_READS_VERSION } from "../shard/feature-versions.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
 import type { SeenKey } from "./read-log.ts";
-import { hasReported } from "./reported-versions.ts";
+import { reportedFeatures } from "./reported-versions.ts";
 import { READS_MAX } from "./row-requests.ts";
 
 const KEYS_MAX = 64;
@@ -78,7 +77,7 @@ export function prefetchWithLock(
   former: ClusterState,
   rows: readonly RowsRead[],
 ): AdvisoryLockRequest["prefetch"] {
-  if (rows.length === 0 || !hasReported(former.host.shards, LOCK_SHARD, LOCK_READS_VERSION)) return undefined;
+  if (rows.length === 0 || !reportedFeatures(former.host.shards, LOCK_SHARD).lockReads) return undefined;
   const epoch = former.followKeys()?.epochOf(LOCK_SHARD);
   return former.reads.shards().every((shard) => shard === LOCK_SHARD) ? { rows, epoch } : undefined;
 }

@@ -2,6 +2,7 @@
  * Learns the feature versions of shards (TX-38). While nodes of earlier releases run, a shard may not accept
  * row-level changes, and transactions change whole tables instead. Or it may not store table definitions.
  */
+
 import type { Runtime } from "@khonsu/core";
 import { memoize } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
@@ -9,6 +10,7 @@ import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { LATEST_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
 import { within } from "../time/pause.ts";
+import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 
 /** How long a client caches that a shard's version is older than the latest, in milliseconds. */
 const EARLIER_MS = 5000;
@@ -74,9 +76,9 @@ export function reportedVersion(shards: ShardAccess, shard: number): number {
   return knownOf(shards).get(shard)?.reported ?? MERGE_VERSION;
 }
 
-/** Whether the shard has reported at least this version. If not, it may have been raised to it since. */
-export function hasReported(shards: ShardAccess, shard: number, version: number): boolean {
-  return reportedVersion(shards, shard) >= version;
+/** The features of `reportedVersion`. The shard may have gained others since. */
+export function reportedFeatures(shards: ShardAccess, shard: number): ShardFeatures {
+  return featuresOf(reportedVersion(shards, shard));
 }
 
 export async function versionOfShard(
@@ -126,7 +128,7 @@ export async function callPassively(shards: ShardAccess, shard: number): Promise
  * it returns a promise only while that one runs.
  */
 export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
-  if (hasReported(shards, shard, LATEST_VERSION)) return undefined;
+  if (reportedVersion(shards, shard) >= LATEST_VERSION) return undefined;
   const last = probesOf(shards).get(shard);
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };

@@ -3,7 +3,7 @@ import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import { MIXED_ROWS_VERSION, OWN_KEY_VERSION, TABLES_VERSION } from "../shard/feature-versions.ts";
+import { MIXED_ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   type Baseline,
   byCodeUnits,
@@ -13,7 +13,7 @@ import {
 } from "../shard/transaction.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
-import { hasReported, reportedVersion, versionOfShard } from "./reported-versions.ts";
+import { reportedFeatures, versionOfShard } from "./reported-versions.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
 import {
@@ -90,7 +90,7 @@ export async function shardTransactions(
             .sort()
         : [],
       epoch: keys?.epochOf(shard),
-      supportsTables: hasReported(shards, shard, TABLES_VERSION) && !isPlain ? true : undefined,
+      supportsTables: reportedFeatures(shards, shard).tables && !isPlain ? true : undefined,
     });
   }
   return requests;
@@ -113,7 +113,7 @@ function toWrite(tx: ClusterState, write: WriteIntent, shard: number): MaybeProm
   try {
     if (intent.kind === "ensure") return withBaseline(tx, write, intent, shard);
     if (intent.kind !== "merge") return toWholeWrite(tx, write, applyIntent(intent, undefined), shard);
-    const isKnown = hasReported(tx.host.shards, shard, OWN_KEY_VERSION);
+    const isKnown = reportedFeatures(tx.host.shards, shard).ownKey;
     if (isKnown) return toMergeWrite(tx, write, shard, true);
     return tx
       .takesRows(key)
@@ -158,11 +158,11 @@ function toMergeWrite(
   const step = takesRows ? rowStepOf(given) : undefined;
   if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
     return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
-  const version = reportedVersion(tx.host.shards, shard);
+  const features = reportedFeatures(tx.host.shards, shard);
   const first = step ?? stepsOf(intent)[0]!;
   const sent = withNulls(tx, key, first);
   const columns = newTableColumns(tx, key, first, sent);
-  const takesColumns = version >= MIXED_ROWS_VERSION;
+  const takesColumns = features.mixedRows;
   // For later commits, since the cluster may have been upgraded. This one does not wait for the response.
   if (!takesColumns && (columns !== undefined || step === undefined))
     void versionOfShard(tx.host, shard, { wanted: MIXED_ROWS_VERSION, mayCall: true });
@@ -175,7 +175,7 @@ function toMergeWrite(
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
-      const operation = toRowsOperation(given, sent as typeof step, baseline, version);
+      const operation = toRowsOperation(given, sent as typeof step, baseline, features);
       return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
     });
   }
@@ -185,7 +185,7 @@ function toMergeWrite(
   const write = (step === undefined || replacesAll()) && isResolvable(given) ? given : failing(given);
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
   const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, key, each)));
-  const operation = toMerge(steps, version, isWhole, columns);
+  const operation = toMerge(steps, features, isWhole, columns);
   if (operation !== undefined) return withBaseline(tx, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
@@ -227,7 +227,7 @@ function withBaseline(
 async function withClientKey(tx: ClusterState, write: WriteIntent, shard: number): Promise<WriteIntent> {
   const { intent, key } = write;
   const step = defaultKeyStep(intent);
-  if (step === undefined || hasReported(tx.host.shards, shard, OWN_KEY_VERSION)) return write;
+  if (step === undefined || reportedFeatures(tx.host.shards, shard).ownKey) return write;
   const keyColumn = (await peekOwnKey(tx, key)) ?? step.keyColumn;
   return { ...write, intent: intentOf(key, stepsOf(intent).with(0, { rows: step.rows, keyColumn })) };
 }
@@ -249,7 +249,7 @@ async function withOwnMergeKey(
   if (operation.kind !== "put" || baseline === undefined || by?.isRequired !== false) return write;
   // This asks the shard for its version, unless that is known.
   await tx.takesRows(key);
-  if (hasReported(tx.host.shards, shard, OWN_KEY_VERSION))
+  if (reportedFeatures(tx.host.shards, shard).ownKey)
     return { ...write, mergeBy: { ...by, isDefaultKey: true } };
   return { ...write, mergeBy: { ...by, keyColumn: (await peekOwnKey(tx, key)) ?? by.keyColumn } };
 }

@@ -32,12 +32,7 @@ import {
   resolveWrites,
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
-import {
-  HELD_ROWS_VERSION,
-  LATEST_VERSION,
-  MERGE_VERSION,
-  SHORT_SCHEMA_VERSION,
-} from "./feature-versions.ts";
+import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "./feature-versions.ts";
 import { estimatedFootprint, footprintOf } from "./footprint.ts";
 import { withoutRecords } from "./legacy/without-records.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
@@ -156,7 +151,7 @@ export class ShardStateMachine {
   readonly #prepared = new TransactionMap<Prepared>();
   readonly #fragments: Fragments;
   #clock: CommitTimestamp;
-  #featureVersion: number;
+  #featureVersion: number = MERGE_VERSION;
   /** The result of certifying the entry that is being applied. */
   #certified: Certified | undefined = undefined;
 
@@ -172,12 +167,11 @@ export class ShardStateMachine {
     }
     this.shard = shard;
     this.#clock = checkpoint?.clock ?? BEFORE_ANY;
-    this.#featureVersion = checkpoint?.featureVersion ?? MERGE_VERSION;
     this.#fragments = new Fragments(checkpoint?.fragments);
     this.uploads = new Uploads(checkpoint?.uploads);
     this.versions = versions ?? new Versions(BEFORE_ANY);
     if (versions === undefined) for (const entry of checkpoint?.entries ?? []) this.versions.restore(entry);
-    this.versions.freesChunks = this.#featureVersion >= HELD_ROWS_VERSION;
+    this.#setFeatureVersion(checkpoint?.featureVersion ?? MERGE_VERSION);
     this.migration = new ShardMigration(shard, checkpoint?.migration);
     this.versions.restored(checkpoint?.gcFloor ?? BEFORE_ANY, this.#clock, this.migration.ownership());
     this.#table = new OutcomeTable(
@@ -419,13 +413,17 @@ export class ShardStateMachine {
       const message = `Cannot apply: the shard switches to feature version ${version}, but this node knows only ${LATEST_VERSION}`;
       throw new ClusterError("KHONSU_ENTRY_UNSUPPORTED", message);
     }
-    this.#featureVersion = version;
-    this.versions.freesChunks = version >= HELD_ROWS_VERSION;
+    this.#setFeatureVersion(version);
     for (const prepared of [...this.#prepared.values()]) {
       const certified = resolveWrites(prepared.transaction, prepared, this.versions, { version });
       if (certified.kind !== "certified") throw cannotApply(certified.key, certified.code);
       this.#prepared.set(prepared.id, { ...prepared, installs: certified.installs });
     }
+  }
+
+  #setFeatureVersion(version: number): void {
+    this.#featureVersion = version;
+    this.versions.freesChunks = version >= HELD_ROWS_VERSION;
   }
 
   /** UP-3: a replica that restores a prepared transaction from a checkpoint needs its pieces. */
@@ -589,10 +587,7 @@ export class ShardStateMachine {
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
-    const verdict = certify(
-      this.#featureVersion < SHORT_SCHEMA_VERSION ? withoutRecords(resolved, this.#featureVersion) : resolved,
-      this.#context(),
-    );
+    const verdict = certify(withoutRecords(resolved, this.#featureVersion), this.#context());
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
     this.#certified = verdict;
     const own = { timestamp, ignored: verdict.ignored };

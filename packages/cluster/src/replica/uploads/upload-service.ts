@@ -60,11 +60,11 @@ export class UploadService {
     const admitted = step === "add" ? throttle?.admitUpload() : undefined;
     if (admitted !== undefined) await admitted;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
+    const lacksUploads = (): boolean => log.machine.featureVersion < UPLOADS_VERSION;
     // A new leader may not have applied all entries yet.
-    if (step === "fetch" || log.machine.featureVersion < UPLOADS_VERSION) await consensus.readBarrier();
+    if (step === "fetch" || lacksUploads()) await consensus.readBarrier();
     // UP-6: nodes of earlier releases stop at an entry that they do not know.
-    if (log.machine.featureVersion < UPLOADS_VERSION)
-      throw new Error("Not all nodes are known to support uploads");
+    if (lacksUploads()) throw new Error("Not all nodes are known to support uploads");
     if (this.#isNewInEmptyShard(upload)) {
       await consensus.readBarrier();
       if (this.#isNewInEmptyShard(upload))

@@ -1,4 +1,5 @@
 /** Lists the tables of a cluster. It fetches only the rows of those that the transaction has written. */
+
 import type { MaybePromise } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
 import type { KeyRange } from "@khonsu/core/isolation";
@@ -18,7 +19,8 @@ import { byCodeUnits } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import { type ClusterState, KeysMoved } from "../cluster-state.ts";
 import { holds, type Part, partsOf } from "../parts.ts";
-import { callPassively, hasReported, versionOfShard } from "../reported-versions.ts";
+import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
+import { featuresOf } from "../shard-features.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
@@ -103,7 +105,7 @@ async function fetchPage(
 
 async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
   const { shards } = state.host;
-  if (state.consistency === "available" || hasReported(shards, part.shard, TABLES_VERSION)) return true;
+  if (state.consistency === "available" || reportedFeatures(shards, part.shard).tables) return true;
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
   const response = await callPassively(shards, part.shard);
@@ -116,5 +118,5 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
           isExact: true,
         });
   // If the shard was removed or cannot be reached, the read reports that.
-  return response?.kind === "moved" || (version ?? TABLES_VERSION) >= TABLES_VERSION;
+  return response?.kind === "moved" || version === undefined || featuresOf(version).tables;
 }

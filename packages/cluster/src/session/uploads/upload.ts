@@ -1,10 +1,12 @@
 /** The rows of one key, sent ahead of the transaction that commits them with `ClusterTransaction.load`. */
+
 import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import { versionOfOwner } from "../reported-versions.ts";
+import { featuresOf } from "../shard-features.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
 export interface UploadOptions {
@@ -114,5 +116,6 @@ const BATCH_BYTES = 1024;
 /** UP-6. A shard that cannot be reached is assumed to support uploads, and the upload reports the outage. */
 export async function takesUploads(host: UploadHost, key: string): Promise<boolean> {
   const request = { wanted: UPLOADS_VERSION, mayCall: true, isExact: true };
-  return ((await versionOfOwner(host, key, request)) ?? UPLOADS_VERSION) >= UPLOADS_VERSION;
+  const version = await versionOfOwner(host, key, request);
+  return version === undefined || featuresOf(version).uploads;
 }

@@ -9,9 +9,10 @@ import { ClusterError } from "../../errors.ts";
 import { WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
-import { ROWS_VERSION, TABLES_VERSION } from "../../shard/feature-versions.ts";
+import { TABLES_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
 import { versionOfShard } from "../reported-versions.ts";
+import { featuresOf } from "../shard-features.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 
@@ -63,10 +64,8 @@ export class ShardWatch {
     const [shards, runtime] = [this.#access, this.#runtime];
     const request = { wanted: TABLES_VERSION, mayCall: true };
     const version = (runtime && (await versionOfShard({ shards, runtime }, this.shard, request))) ?? 0;
-    let changes = await this.#call(
-      version >= ROWS_VERSION ? this.#followedFrom : undefined,
-      version >= TABLES_VERSION || undefined,
-    );
+    const { rows, tables } = featuresOf(version);
+    let changes = await this.#call(rows ? this.#followedFrom : undefined, tables || undefined);
     if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
       // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
       // response can end at an earlier commit.

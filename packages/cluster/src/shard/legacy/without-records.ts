@@ -5,13 +5,14 @@
  */
 
 import { RowList } from "@khonsu/core/tables";
-import { RECORDS_VERSION } from "../feature-versions.ts";
+import { RECORDS_VERSION, SHORT_SCHEMA_VERSION } from "../feature-versions.ts";
 import { hasRows, type ShardTransaction } from "../transaction.ts";
 import { mapPayloads } from "../uploads/payloads.ts";
 
 const NO_STREAM = new Uint8Array(0);
 
 export function withoutRecords(transaction: ShardTransaction, version: number): ShardTransaction {
+  if (version >= SHORT_SCHEMA_VERSION) return transaction;
   const isUnknown = version < RECORDS_VERSION ? RowList.isRecord : RowList.hasShortSchema;
   if (!transaction.writes.some((write) => hasRows(write, isUnknown))) return transaction;
   const writes = mapPayloads(transaction.writes, (bytes, _, { operation }) =>

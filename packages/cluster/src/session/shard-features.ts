@@ -1,0 +1,46 @@
+/**
+ * What a client may send to a shard, by the shard's feature version (TX-38). `shard/feature-versions.ts`
+ * describes each feature.
+ */
+import {
+  LATEST_VERSION,
+  LOCK_READS_VERSION,
+  MIXED_ROWS_VERSION,
+  OMITTED_VALUES_VERSION,
+  OWN_KEY_VERSION,
+  RECORDS_VERSION,
+  ROWS_VERSION,
+  SHORT_SCHEMA_VERSION,
+  TABLES_VERSION,
+  UPLOADS_VERSION,
+} from "../shard/feature-versions.ts";
+
+export interface ShardFeatures {
+  readonly rows: boolean;
+  readonly tables: boolean;
+  readonly uploads: boolean;
+  readonly ownKey: boolean;
+  readonly records: boolean;
+  readonly shortSchema: boolean;
+  readonly lockReads: boolean;
+  readonly mixedRows: boolean;
+  readonly omittedValues: boolean;
+}
+
+/** Each read and each write asks, so the answers are shared. */
+const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION + 1 }, (_, version) => ({
+  rows: version >= ROWS_VERSION,
+  tables: version >= TABLES_VERSION,
+  uploads: version >= UPLOADS_VERSION,
+  ownKey: version >= OWN_KEY_VERSION,
+  records: version >= RECORDS_VERSION,
+  shortSchema: version >= SHORT_SCHEMA_VERSION,
+  lockReads: version >= LOCK_READS_VERSION,
+  mixedRows: version >= MIXED_ROWS_VERSION,
+  omittedValues: version >= OMITTED_VALUES_VERSION,
+}));
+
+/** A shard of a later release has all features that this client knows. */
+export function featuresOf(version: number): ShardFeatures {
+  return BY_VERSION[Math.min(version, LATEST_VERSION)]!;
+}
