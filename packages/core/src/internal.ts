@@ -18,6 +18,7 @@ export { fieldsNotIn } from "./arrow/schema.ts";
 export {
   canonicalUuid,
   holdsText,
+  holdsUuidBytes,
   isJson,
   LOGICAL_TYPE,
   textTypeOf,

@@ -2,7 +2,6 @@
 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { untilAborted } from "@khonsu/core/internal";
-import { orEmpty } from "@khonsu/core/tables";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
@@ -108,7 +107,7 @@ export class SqlSession {
     call: SqlCall = {},
   ): Promise<number> {
     // The batches may come from statements of the same transaction, so only its commit waits for all of them.
-    const rows = ingest(this.#work, target, orEmpty(batches, schema), call);
+    const rows = ingest(this.#work, target, schema, batches, call);
     call.transaction?.commitAfter(untilAborted(rows, call.signal));
     return rows;
   }

@@ -158,3 +158,17 @@ test("a default may call functions, unless their result can change", async () =>
       code: "KHONSU_SQL_UNSUPPORTED",
     });
 });
+
+test("constraints and indexes are added as dumps of PostgreSQL spell them", async () => {
+  await ask("create table shops (id int not null, name text, town text)");
+  await ask('alter table if exists only shops add constraint "shops_pkey" primary key (id)');
+  await ask("alter table only shops add constraint one_name unique (name)");
+  await ask("create unique index one_town on only shops using btree (town)");
+  await ask("alter table if exists nowhere add constraint one_name unique (name)");
+  await ask("insert into shops values (1, 'a', 'x')");
+  for (const row of ["1, 'b', 'y'", "2, 'a', 'y'", "2, 'b', 'x'"])
+    expect(await codeOf(`insert into shops values (${row})`)).toBe(VIOLATED);
+  expect(await codeOf("alter table shops add constraint c check (id > 0)")).toBe("KHONSU_SQL_UNSUPPORTED");
+  await ask('create table "only" (a int)');
+  await ask("alter table only add b int");
+});

@@ -1,8 +1,8 @@
 /** Whole tables, the list of tables, and the interface that the Flight SQL service asks for. */
 import { createRequire } from "node:module";
-import { columnReaders, rowsOf, schemaText } from "@khonsu/files/values";
+import { batchOfRows, columnReaders, rowsOf, schemaText } from "@khonsu/files/values";
 import type { SqlDatabase as FlightDatabase } from "@khonsu/flight";
-import { DataType, type RecordBatch } from "apache-arrow";
+import { DataType, Field, FixedSizeBinary, List, type RecordBatch, Schema, type TypeMap } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { IngestTarget } from "../src/index.ts";
 import { fixture, rows } from "./fixture.ts";
@@ -162,4 +162,81 @@ test("units follow a table that is replaced, and keys with different units are r
   }
   await ingest("units2", {}, rows("z: timestamp[s, UTC]", whole));
   expect(await select('select z from "checks/units*"')).toEqual([exact, whole]);
+});
+
+test("durations that a query passes on are durations", async () => {
+  const columns = "s: duration[s], us: duration[us], ns: duration[ns]";
+  const row = { s: "PT31536000000S", us: "PT93605.000001S", ns: "PT0.000000007S" };
+  await ingest("spans", {}, rows(columns, row));
+  const keeping = sql.openSession({ keepsTimeUnits: true });
+  const select = async (text: string) => {
+    const statement = await keeping.prepare(text);
+    const found: unknown[] = [];
+    for await (const batch of await statement.query(undefined))
+      found.push(...columnReaders(batch).map((read) => read(0)));
+    return [schemaText(statement.schema), ...found];
+  };
+  expect(await select("from checks.spans")).toEqual([columns, ...Object.values(row)]);
+  for (const text of [
+    "select a.us from checks.spans a join checks.spans b using (s)",
+    "with c as (from checks.spans where us > interval 1 hour) select us from c",
+    "select max(us) as us from checks.spans",
+  ])
+    expect(await select(text), text).toEqual(["us: duration[us]", row.us]);
+  expect((await select("select us + interval 1 month as us from checks.spans"))[0]).toContain("interval");
+  await run("update checks.spans set us = us + interval 1 second");
+  expect(await select("select us, ns from checks.spans")).toEqual([
+    "us: duration[us], ns: duration[ns]",
+    "PT93606.000001S",
+    row.ns,
+  ]);
+});
+
+test.for(["without", "with"])("a column of only nulls takes later rows' type, %s a key", async (kind) => {
+  const table = `nulls_${kind}`;
+  await ingest(table, {}, rows("id: int32, note: null, n: null, tags: list<null>", { id: 1, tags: [] }));
+  if (kind === "with") await run(`alter table checks.${table} add primary key (id)`);
+  const later = { id: 2, note: "x", n: null, tags: [7] };
+  await ingest(
+    table,
+    { ifPresent: "append" },
+    rows("id: int32, NOTE: utf8, tags: list<int32>", { id: 2, NOTE: "x", tags: [7] }),
+  );
+  const again = rows("id: int32, n: float64", { id: 2, n: 0.5 });
+  const appended = await ingest(table, { ifPresent: "append" }, again).catch(({ code }) => code);
+  expect(appended).toBe(kind === "with" ? "KHONSU_CONSTRAINT_VIOLATED" : 1);
+  expect(await run(`from checks.${table}`)).toEqual([
+    { id: 1, note: null, n: null, tags: [] },
+    later,
+    ...(kind === "with" ? [] : [{ id: 2, note: null, n: 0.5, tags: null }]),
+  ]);
+});
+
+test("Arrow's UUIDs are those of SQL", async () => {
+  const [ada, bo, cy] = ["5f", "ff", "00"].map((start) => `${start}0c1d2e-8a41-4b7c-9d3e-0123456789ab`);
+  const metadata = new Map([["ARROW:extension:name", "arrow.uuid"]]);
+  const field = (name: string) => new Field(name, new FixedSizeBinary(16), true, metadata);
+  const schema = new Schema<TypeMap>([field("id"), new Field("others", new List(field("item")), true)]);
+  const given = batchOfRows([{ id: ada!, others: [bo!] }], schema);
+  await ingest("bytes", {}, given);
+  await run("alter table checks.bytes add primary key (id)");
+  await run("create table checks.texts (id uuid primary key, others uuid[])");
+  await ingest("texts", { ifPresent: "append" }, given);
+  for (const table of ["checks.bytes", "checks.texts"]) {
+    expect(await run(`from ${table}`)).toEqual([{ id: ada, others: [bo] }]);
+    await run(`insert into ${table} (id) values ('${bo!.toUpperCase()}')`);
+    await run(`insert into ${table} select '${cy}', ['${ada}']`);
+    await expect(run(`insert into ${table} (id) values ('${ada}')`)).rejects.toThrow();
+    expect(await run(`select id from ${table} where id = '${bo}'`)).toEqual([{ id: bo }]);
+    expect(await run(`select id from ${table} where id < '${bo}' order by id`)).toEqual([
+      { id: cy },
+      { id: ada },
+    ]);
+    const asBytes = batchOfRows([{ id: ada! }], new Schema([field("id")]));
+    expect(await run(`select id from ${table} where id = ?`, asBytes)).toEqual([{ id: ada }]);
+    await run(`update ${table} set id = '1${ada!.slice(1)}' where id = '${ada}'`);
+  }
+  expect(await run("select count(*)::int as n from checks.bytes join checks.texts using (id)")).toEqual([
+    { n: 3 },
+  ]);
 });

@@ -47,6 +47,19 @@ test.for([
   expect(await execute("select no from orders")).toEqual([10]);
 });
 
+test("a filter within TRY sees a column that the query does not return", async () => {
+  expect(await execute("select a from people as p(a, b) where try(b || ?) = 'Lima!'", "!")).toEqual([2]);
+});
+
+test("columns that a correlated subquery does not read leave its joins as they are", async () => {
+  await execute("create table sales as select i as id, i % 40 as product, 'x' as note from range(999) t(i)");
+  await execute("create table products as select i as code, i % 10 as brand, 'x' as tag from range(40) t(i)");
+  const plan = await execute(`explain (format json) select sum(id) from sales, products
+    where product = code and brand = 7 and id < (select avg(id) from sales where product = code)`);
+  expect(String(plan)).toContain("HASH_JOIN");
+  expect(String(plan)).not.toContain("CROSS_PRODUCT");
+});
+
 test("an insert sees the rows of its own table in an expression with a parameter", async () => {
   await execute("insert into people select (select max(id) from people) + ?, 'Rome'", 1);
   expect(await execute("select id from people")).toEqual([1, 2, 3]);

@@ -17,6 +17,13 @@ export function textTypeOf(field: Field): "UUID" | "JSON" | undefined {
   return (name === "UUID" || name === "JSON") && holdsText(field) ? name : undefined;
 }
 
+/** Whether the column has Arrow's own type for UUIDs, whose values are 16 bytes. @internal */
+export function holdsUuidBytes({ metadata, type: stored }: Field): boolean {
+  if (metadata.get("ARROW:extension:name") !== "arrow.uuid") return false;
+  const type = DataType.isDictionary(stored) ? stored.dictionary : stored;
+  return DataType.isFixedSizeBinary(type) && type.byteWidth === 16;
+}
+
 /** The stored form of a UUID, which sorts like its number. Undefined if the text is no UUID. @internal */
 export function canonicalUuid(text: string): string | undefined {
   const digits = /^[\da-f]{32}$|^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text);

@@ -13,7 +13,7 @@ import {
   Type,
   DataType as Types,
 } from "@khonsu/core/apache-arrow";
-import { uncheckedBatch } from "@khonsu/core/internal";
+import { holdsUuidBytes, uncheckedBatch, uuidOfDigits } from "@khonsu/core/internal";
 import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import { FileError } from "../file-error.ts";
 import type { PlainRow } from "./build-batch.ts";
@@ -86,7 +86,7 @@ function columnOf(batch: RecordBatch, at: number, field: Field, isBase64: boolea
   const schema = new Schema([field]);
   if (fits(own, schema)) return retypeBatch(column, { schema }).data.children[0]!;
   const read = columnReaders(column)[0]!;
-  const recode = recoderOf(data.type, field.type, isBase64);
+  const recode = recoderOf(batch.schema.fields[at]!, field, isBase64);
   const values = Array.from({ length: batch.numRows }, (_, row) => {
     try {
       return recode === undefined ? read(row) : recode(read(row));
@@ -111,19 +111,22 @@ function fits(found: Schema, wanted: Schema): boolean {
 type Recoder = (value: Plain) => Plain;
 
 /** Converts between text and bytes at any depth, since plain values have bytes in base64. */
-function recoderOf(from: DataType, to: DataType, isBase64: boolean): Recoder | undefined {
-  if (Types.isDictionary(from)) return recoderOf(from.dictionary, to, isBase64);
-  if (Types.isDictionary(to)) return recoderOf(from, to.dictionary, isBase64);
+function recoderOf(source: Field, target: Field, isBase64: boolean): Recoder | undefined {
+  const valuesOf = ({ type }: Field): DataType => (Types.isDictionary(type) ? type.dictionary : type);
+  const [from, to] = [valuesOf(source), valuesOf(target)];
+  // The builder takes the text of a UUID as it is.
+  if (isTextType(from) && holdsUuidBytes(target)) return undefined;
   const recode = isBytesType(from)
-    ? fromBytes(to)
+    ? fromBytes(to, holdsUuidBytes(source))
     : (fromText(from, to, isBase64) ?? nested(from, to, isBase64));
   return recode && ((value) => (value === null ? null : recode(value)));
 }
 
-function fromBytes(to: DataType): Recoder | undefined {
+function fromBytes(to: DataType, isUuid: boolean): Recoder | undefined {
   if (isBytesType(to)) return undefined;
   return (value) => {
     const bytes = Buffer.from(value as string, "base64");
+    if (isUuid) return uuidOfDigits(bytes.toString("hex"));
     if (!isUtf8(bytes)) throw new RangeError("its bytes are not valid UTF-8");
     return bytes.toString();
   };
@@ -138,9 +141,9 @@ function nested(from: DataType, to: DataType, isBase64: boolean): Recoder | unde
   if (Types.isStruct(from) !== Types.isStruct(to) || Types.isMap(from) !== Types.isMap(to)) return undefined;
   const isMap = Types.isMap(from);
   const [sources, targets] = [from, to].map((type) => fieldsOf(isMap ? fieldsOf(type)[0]!.type : type));
-  const parts = sources!.map(({ name, type }, i) => {
-    const target = Types.isStruct(from) ? targets!.find((field) => field.name === name) : targets![i];
-    return target && recoderOf(type, target.type, isBase64);
+  const parts = sources!.map((source, i) => {
+    const target = Types.isStruct(from) ? targets!.find(({ name }) => name === source.name) : targets![i];
+    return target && recoderOf(source, target, isBase64);
   });
   if (parts.every((part) => part === undefined)) return undefined;
   const part = (value: Plain, i: number): Plain => (parts[i] === undefined ? value : parts[i](value));

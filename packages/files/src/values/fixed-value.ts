@@ -19,7 +19,7 @@ import {
   DataType as Types,
   vectorFromArray,
 } from "@khonsu/core/apache-arrow";
-import { setDecimal } from "@khonsu/core/internal";
+import { canonicalUuid, setDecimal } from "@khonsu/core/internal";
 import type { CellFormat } from "./cell-format.ts";
 import { parseDate, parseDuration, parseTime, parseTimestamp } from "./civil-time.ts";
 import { withCentury } from "./moment-text.ts";
@@ -275,7 +275,9 @@ function intervals({ unit }: Interval, length: number): Values {
 function fixedBytes({ byteWidth }: FixedSizeBinary, length: number): Values {
   const buffer = new Uint8Array(length * byteWidth);
   const set = (i: number, value: Plain) => {
-    const bytes = bytesOf(value);
+    // The text of a UUID is too long to be 16 bytes in base64.
+    const uuid = byteWidth === 16 && typeof value === "string" ? canonicalUuid(value) : undefined;
+    const bytes = uuid === undefined ? bytesOf(value) : Buffer.from(uuid.replaceAll("-", ""), "hex");
     if (bytes.length !== byteWidth) throw new ValueError(`has ${bytes.length} bytes instead of ${byteWidth}`);
     buffer.set(bytes, i * byteWidth);
   };

@@ -16,6 +16,7 @@ export { checkingText, withCheckedText } from "./checked-text.ts";
 export { editDistance } from "./edit-distance.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";
+export { withNullsTyped } from "./null-types.ts";
 export { fromJson, type Plain, toJson, toText } from "./plain.ts";
 export type { Reader } from "./read-value.ts";
 export { columnReaders, rowsOf } from "./rows.ts";

@@ -1,9 +1,9 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { LOOKUPS_MAX, stageRows } from "@khonsu/core/tables";
-import { toRecordBatch } from "@khonsu/core/values";
-import { withCheckedText } from "@khonsu/files/values";
+import { emptyBatchOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
+import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
+import { withCheckedText, withNullsTyped } from "@khonsu/files/values";
 import { keyInOtherCase } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
@@ -13,7 +13,7 @@ import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { columnsAt, fitted } from "./fitted.ts";
-import { TableWriter } from "./table-writer.ts";
+import { rewriteTable, TableWriter } from "./table-writer.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
@@ -28,6 +28,7 @@ export interface IngestTarget {
 export async function ingest(
   work: Work,
   target: IngestTarget,
+  given: Schema,
   batches: AsyncIterable<RecordBatch>,
   call: SqlCall,
 ): Promise<number> {
@@ -48,18 +49,28 @@ export async function ingest(
   };
   const before = (await work.read(call, check))?.schemaOfRows;
   const isAdded = before !== undefined && target.ifPresent === "append";
+  const wanted = isAdded
+    ? withNullsTyped(before, withNamesOf(before, emptyBatchOf(ownSchema(given))).schema)
+    : undefined;
   async function* converted(): AsyncGenerator<RecordBatch, void, undefined> {
-    for await (const batch of batches) {
+    for await (const batch of orEmpty(batches, given)) {
       const rows = toRecordBatch(batch);
-      yield checked(isAdded ? fitted(withNamesOf(before, rows), before) : rows);
+      yield checked(wanted === undefined ? rows : fitted(withNamesOf(wanted, rows), wanted));
     }
   }
   // Later statements of a transaction have to see the rows, so they stay in memory until its commit.
-  const rows = await stageRows(isShared ? {} : work.store, key, converted(), call.signal);
+  const isRetyped = isAdded && wanted !== before;
+  const rows = await stageRows(isShared || isRetyped ? {} : work.store, key, converted(), call.signal);
   try {
     await work.write(call, async (snapshot) => {
       const { tx, written } = snapshot;
       const table = await check(snapshot);
+      if (isRetyped && table !== undefined) {
+        const schema = withNullsTyped(table.schemaOfRows, rows.schema);
+        const old = toRecordBatch((await tx.read(key))!);
+        const all = concatWidening([fitted(old, schema), fitted(rows.batch!, schema)]);
+        return rewriteTable(snapshot, key, all, table.metadata?.definition);
+      }
       // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
       if (isShared && isAdded && table?.metadata?.definition && rows.numRows <= LOOKUPS_MAX)
         return new TableWriter(snapshot, key, table).insert(rows.batch!);

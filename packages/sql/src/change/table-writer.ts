@@ -11,8 +11,10 @@ import {
   type IndexDefinition,
   keyIndexOf,
   keyNameOf,
+  loadRows,
   type Overwritten,
   plainKeyName,
+  type TableDefinition,
   tableBy,
 } from "@khonsu/core/tables";
 import {
@@ -182,6 +184,21 @@ export class TableWriter {
     await this.#snapshot.write(overwritten, write);
     this.#snapshot.written.add(this.#key);
   }
+}
+
+/** Replaces a table by rows with other columns. */
+export async function rewriteTable(
+  { tx, write, written }: ChangeSnapshot,
+  key: string,
+  rows: RecordBatch,
+  definition: TableDefinition | undefined,
+): Promise<void> {
+  const replace = (): void => {
+    if (definition === undefined) tx.write(key, rows);
+    else loadRows(tx, key, rows, { mode: "replace", definition });
+  };
+  await write([{ key }], () => atomically(tx, [replace]));
+  written.add(key);
 }
 
 function isDuplicate(error: unknown): boolean {

@@ -7,6 +7,7 @@ import { toRecordBatch } from "@khonsu/core/values";
 import { batchFromColumns, fittedFrom } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
+import { rewriteTable } from "../change/table-writer.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { columnsOf } from "../tables/columns.ts";
@@ -89,11 +90,7 @@ async function addColumn(
     old.schema.metadata,
   );
   const retiredColumns = definition?.retiredColumns.filter((name) => name !== field.name) ?? [];
-  const replace = (): void => {
-    if (definition === undefined) tx.write(table.key, rows);
-    else loadRows(tx, table.key, rows, { mode: "replace", definition: { ...definition, retiredColumns } });
-  };
-  await write([{ key: table.key }], () => atomically(tx, [replace]));
+  await rewriteTable(context.snapshot, table.key, rows, definition && { ...definition, retiredColumns });
 }
 
 /** A column that holds the default in each row. */

@@ -32,6 +32,8 @@ export interface CreateIndex {
   readonly on: readonly string[];
   readonly unique: boolean;
   readonly ifNotExists: boolean;
+  /** Whether the table may be absent. */
+  readonly ifExists?: boolean | undefined;
 }
 
 export type Definition =
@@ -82,13 +84,7 @@ class Parser {
     if (this.#take("create table")) return this.#createTable(this.#take("if not exists") ? "keep" : "fail");
     if (this.#take("create unique index")) return this.#createIndex(true);
     if (this.#take("create index")) return this.#createIndex(false);
-    if (this.#take("alter table"))
-      return {
-        kind: "alter",
-        ifExists: this.#take("if exists"),
-        table: this.#path(),
-        change: this.#alteration(),
-      };
+    if (this.#take("alter table")) return this.#alterTable();
     const isTable = this.#take("drop table");
     if (isTable || this.#take("drop index")) {
       const [ifExists, name] = [this.#take("if exists"), this.#path()];
@@ -133,11 +129,39 @@ class Parser {
   #createIndex(unique: boolean): CreateIndex {
     const [ifNotExists, name] = [this.#take("if not exists"), this.#name()];
     if (!this.#take("on")) throw this.#expected("ON");
-    const table = this.#path();
-    if (this.#take("using")) throw unsupported("USING in an index", "Leave it out: each index is a B-tree.");
+    const table = this.#ownTable();
+    if (!this.#take("using btree") && this.#take("using"))
+      throw unsupported("USING in an index", "Leave it out: each index is a B-tree.");
     const on = this.#names("An index on an expression, or with an order or collation,");
     if (this.#take("where")) throw unsupported("A partial index", "Index all rows.");
     return { kind: "createIndex", table, name, on, unique, ifNotExists };
+  }
+
+  #alterTable(): Definition {
+    const [ifExists, table] = [this.#take("if exists"), this.#ownTable()];
+    if (this.#take("add constraint")) {
+      const name = this.#name();
+      if (this.#take("unique")) {
+        const on = this.#names("UNIQUE on an expression");
+        return { kind: "createIndex", table, name, on, unique: true, ifNotExists: false, ifExists };
+      }
+      if (this.#take("primary key")) return { kind: "alter", table, ifExists, change: this.#key() };
+      if (this.#take("foreign")) throw unsupported("A FOREIGN KEY", IN_PROGRAM);
+      if (this.#take("check")) throw unsupported("CHECK", IN_PROGRAM);
+      throw this.#expected("PRIMARY KEY or UNIQUE");
+    }
+    return { kind: "alter", table, ifExists, change: this.#alteration() };
+  }
+
+  /** No table inherits from another, so ONLY changes nothing. */
+  #ownTable(): readonly string[] {
+    const next = this.#tokens[this.#at + 1];
+    if (isName(next) && !isWord(next, "add", "drop", "rename", "alter", "using")) this.#take("only");
+    return this.#path();
+  }
+
+  #key(): Alteration {
+    return { kind: "key", columns: this.#names("A key on an expression") };
   }
 
   #alteration(): Alteration {
@@ -148,7 +172,7 @@ class Parser {
       if (!this.#take("to")) throw this.#expected("TO");
       return { kind: "rename", column, to: this.#name() };
     }
-    if (this.#take("add primary key")) return { kind: "key", columns: this.#names("A key on an expression") };
+    if (this.#take("add primary key")) return this.#key();
     const [verb, object] = this.#tokens.slice(this.#at);
     if (!isWord(verb, "add", "drop") || isWord(object, "constraint", "unique", "primary")) {
       if (verb === undefined) throw this.#expected("ADD, DROP or RENAME");

@@ -106,7 +106,8 @@ async function rowsOfQuery(
 }
 
 async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex): Promise<void> {
-  const table = (await findTable(snapshot, statement.table, false))!;
+  const table = await findTable(snapshot, statement.table, statement.ifExists === true);
+  if (table === undefined) return;
   const { name, unique } = statement;
   if (table.metadata?.definition?.indexes.some((index) => isSameName(index.name, name))) {
     if (statement.ifNotExists) return;

@@ -13,6 +13,7 @@ import {
   type RecordBatch,
   type Schema,
 } from "@khonsu/core/apache-arrow";
+import { holdsUuidBytes } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { batchFromTyped } from "../change/fitted.ts";
 import { aborted } from "../engine/engine.ts";
@@ -251,7 +252,14 @@ class Evaluation {
     if (isUnknown || fields.length !== output.length) throw NEEDS_ENGINE;
     return output.map((column, i) => {
       if (sqlTypeOf(fields[i]!) !== this.#shape.columns[column]!.type) throw NEEDS_ENGINE;
-      return this.#column(rows, column, fields[i]!.type);
+      const field = fields[i]!;
+      if (!holdsUuidBytes(this.#shape.schemaOfRows.fields[column]!))
+        return this.#column(rows, column, field.type);
+      const cells = rows.map((row) => this.#cell(row, column));
+      return columnOf(
+        field.type,
+        cells.map((cell) => cell && certain(columnValue(cell, field))),
+      );
     });
   }
 

@@ -13,3 +13,12 @@ export class ColumnNotLoaded extends SqlError {
     );
   }
 }
+
+/**
+ * An expression that fails if it is evaluated. `error()` would be simpler, but it is volatile, and DuckDB
+ * then leaves the tables around a correlated subquery as a cross product. Without `rowid` the expression
+ * would be a constant, which DuckDB may evaluate even if nothing reads it.
+ */
+export function standIn(type: string): string {
+  return `('${NOT_LOADED} ' || rowid)::INTEGER::VARCHAR::${type}`;
+}

@@ -10,6 +10,8 @@ export interface Requests {
   readonly open: { readonly settings: EngineSettings; readonly catalog: string };
   /** Parses and binds a statement without running it. */
   readonly plan: PlanRequest;
+  /** Binds a query, to find the columns of its result that have the type VARIANT. */
+  readonly variants: PlanRequest;
   /** Parses a statement that the engine has planned. */
   readonly outline: OutlineRequest;
   /** Runs statements that this package wrote. */
@@ -45,6 +47,8 @@ export interface Requests {
 export interface Responses {
   readonly open: { readonly version: string };
   readonly plan: PlanResponse;
+  /** Their positions; none if the query cannot be bound. */
+  readonly variants: readonly number[];
   /** Undefined if the engine has no parse tree for this kind of statement. */
   readonly outline: Outline | undefined;
   readonly exec: undefined;

@@ -1,7 +1,7 @@
 /** Loads the rows that a statement reads into the engine, under the names that the statement uses. */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { NOT_LOADED } from "../engine/column-not-loaded.ts";
+import { standIn } from "../engine/column-not-loaded.ts";
 import { columnsOf, sameColumns } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
@@ -97,7 +97,7 @@ function viewOf({ columns, raw }: PlannedTable, lease: Lease): string {
   const aliases = new Map<string, string>();
   const named = columns.map((column, i) => {
     const copied = raw?.includes(i) ? `c${i}` : copiedValue(column, i);
-    const value = lease.columns.has(i) ? copied : `error('${NOT_LOADED}')::${column.type}`;
+    const value = lease.columns.has(i) ? copied : standIn(column.type);
     if (!aliases.has(value)) aliases.set(value, `v${i}`);
     return `${aliases.get(value)} AS ${quotedName(column.name)}`;
   });

@@ -20,9 +20,10 @@ import { checkStatement, checkText, isShowTables, needsKey } from "../text/check
 import { type Condition, conditionsOf } from "../text/conditions.ts";
 import { quotedName } from "../text/quote.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
-import { readsUnnamedColumns } from "../text/target-use.ts";
+import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
 import { checkedOutline } from "./check-meaning.ts";
+import { findDurations } from "./find-durations.ts";
 import {
   isSame,
   nameIn,
@@ -40,6 +41,8 @@ export interface Plan extends ParameterUse {
   readonly schema: Schema;
   /** False if the columns of the result are known only when the statement runs. */
   readonly isSchemaKnown: boolean;
+  /** The positions of the result's intervals that are stored durations. */
+  readonly durations?: readonly number[] | undefined;
   readonly tables: readonly PlannedTable[];
   /** The target table of a change. */
   readonly target: PlannedTarget | undefined;
@@ -107,13 +110,15 @@ export async function planStatement(
       // The plan is made with null for each parameter, which removes the expressions around them.
       const isPlanComplete = target === undefined && parameters.fields.length === 0;
       const names = isPlanComplete ? [] : tokens.map((token) => token.text);
+      // TRY would turn the failure of a column that is not loaded into null (SQ-1).
+      const mayHideFailure = hasQueryFunction(tokens) || tokens.some(({ text }) => /^try$/i.test(text));
       const isReadAgain = target !== undefined && scansAgain(target, scans ?? []);
       const tables = found.map((table) =>
         target !== undefined && isSame(table, nameIn(target.parts))
           ? isReadAgain
             ? whole(table)
             : asTarget(table, target, tokens)
-          : scans === undefined
+          : scans === undefined || (!isPlanComplete && mayHideFailure)
             ? whole(table)
             : withScans(table, scans, names),
       );
@@ -125,10 +130,12 @@ export async function planStatement(
       const own = targetTable && { ...target!, listed, table: targetTable, isReadAgain };
       const outline = await checkedOutline(engine, { text, tables, target: own }, tokens, signal);
       const form = own && outline && (await scratchForm(engine, own, tables, outline, signal));
+      const schema = schemaFrom(response.schema);
       return {
         text,
         kind: kind === "query" && target !== undefined ? "other" : kind,
-        schema: schemaFrom(response.schema),
+        schema,
+        durations: kind === "query" ? await findDurations(engine, text, tables, schema, signal) : undefined,
         isSchemaKnown,
         parameters,
         untyped,

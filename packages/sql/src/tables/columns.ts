@@ -12,7 +12,7 @@ export interface Column {
   readonly isNullable: boolean;
   /** The engine has no type for the values, so it gets them as text. */
   readonly isText: boolean;
-  /** The stored unit of a time or a zoned timestamp, which its SQL type does not show. */
+  /** The stored unit of a time, a duration or a zoned timestamp, which its SQL type does not show. */
   readonly unit: TimeUnit | undefined;
   readonly default?: string | undefined;
 }
@@ -40,11 +40,12 @@ export function columnsOf(schema: Schema): readonly Column[] {
 }
 
 function unitOf(type: DataType): TimeUnit | undefined {
-  return DataType.isTime(type) || (DataType.isTimestamp(type) && type.timezone) ? type.unit : undefined;
+  if (DataType.isTime(type) || DataType.isDuration(type)) return type.unit;
+  return DataType.isTimestamp(type) && type.timezone ? type.unit : undefined;
 }
 
 /** The engine's type for such a column has microseconds, so its copy holds the number of nanoseconds. */
-export function isZonedNanos({ type, unit }: Column): boolean {
+export function isHeldAsNanos({ type, unit }: Column): boolean {
   return unit === TimeUnit.NANOSECOND && type !== "TIME_NS";
 }
 

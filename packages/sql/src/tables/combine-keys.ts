@@ -4,6 +4,7 @@ import {
   type Data,
   DataType,
   Dictionary,
+  DurationMicrosecond,
   Field,
   Int32,
   makeData,
@@ -81,8 +82,9 @@ function checkColumns(prefix: string, first: KeyRows, other: KeyRows): void {
 function commonSchema(batches: readonly RecordBatch[]): Schema {
   const fields = batches[0]!.schema.fields.map((field, i) => {
     const { type } = field;
-    if (!DataType.isTime(type) && !DataType.isTimestamp(type)) return field;
+    if (!DataType.isTime(type) && !DataType.isTimestamp(type) && !DataType.isDuration(type)) return field;
     if (batches.every(({ schema }) => schema.fields[i]!.type.unit === type.unit)) return field;
+    if (DataType.isDuration(type)) return field.clone({ type: new DurationMicrosecond() });
     if (DataType.isTime(type))
       return type.unit === TimeUnit.NANOSECOND ? field : field.clone({ type: new TimeMicrosecond() });
     return type.timezone ? field.clone({ type: new TimestampMicrosecond(type.timezone) }) : field;

@@ -3,20 +3,22 @@
 import { type Data, Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
-import { type Column, isZonedNanos } from "./columns.ts";
+import { type Column, isHeldAsNanos } from "./columns.ts";
 
 /** Rows are loaded in pieces of about this size. */
 export const PIECE_BYTES = 2 ** 24;
 
 /** The columns of a table of the engine, as CREATE TABLE lists them. */
 export function engineColumns(columns: readonly Column[], positions: readonly number[]): string {
-  return positions.map((i) => `c${i} ${isZonedNanos(columns[i]!) ? "BIGINT" : columns[i]!.type}`).join(", ");
+  return positions.map((i) => `c${i} ${isHeldAsNanos(columns[i]!) ? "BIGINT" : columns[i]!.type}`).join(", ");
 }
 
 /** The value of such a column in its SQL type. Nanoseconds are rounded down. */
 export function copiedValue(column: Column, position: number): string {
   const name = `c${position}`;
-  return isZonedNanos(column) ? `make_timestamptz(${name} // 1000 - (${name} % 1000 < 0)::INTEGER)` : name;
+  if (!isHeldAsNanos(column)) return name;
+  const micros = `${name} // 1000 - (${name} % 1000 < 0)::INTEGER`;
+  return column.type === "INTERVAL" ? `to_microseconds(${micros})` : `make_timestamptz(${micros})`;
 }
 
 /** The columns at these positions, under the names that the engine's tables have. */

@@ -1,7 +1,7 @@
 /** Converts a constant to the value that a column stores, or is compared with. */
 
 import type { Field } from "@khonsu/core/apache-arrow";
-import { canonicalUuid } from "@khonsu/core/internal";
+import { canonicalUuid, holdsUuidBytes } from "@khonsu/core/internal";
 import { converted, type Scalar } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";
 
@@ -11,6 +11,13 @@ export function columnValue(scalar: Scalar, field: Field): Scalar | undefined {
   // The engine has its own rules for what is JSON.
   if (logical === "JSON") return undefined;
   if (logical !== "UUID") return converted(scalar, field.type);
-  const value = scalar.kind === "text" ? canonicalUuid(scalar.value) : undefined;
-  return value === undefined ? undefined : { kind: "text", value };
+  const value = uuidOf(scalar);
+  if (value === undefined) return undefined;
+  if (!holdsUuidBytes(field)) return { kind: "text", value };
+  return { kind: "bytes", value: Buffer.from(value.replaceAll("-", ""), "hex").toString("latin1") };
+}
+
+function uuidOf({ kind, value }: Scalar): string | undefined {
+  if (kind === "bytes") return canonicalUuid(Buffer.from(value, "latin1").toString("hex"));
+  return kind === "text" ? canonicalUuid(value) : undefined;
 }

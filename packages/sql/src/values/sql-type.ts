@@ -15,7 +15,7 @@ import {
   TimeUnit,
   Type,
 } from "@khonsu/core/apache-arrow";
-import { LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
+import { holdsUuidBytes, LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
 import { quotedName } from "../text/quote.ts";
 import { valueTypeOf } from "./scalar.ts";
 
@@ -34,6 +34,7 @@ const DECIMAL_DIGITS_MAX = 38;
 /** Metadata can come from any client, so it counts only where it matches the Arrow type. */
 export function logicalTypeOf(field: Field): LogicalTypeName | undefined {
   if (field.metadata.size === 0) return undefined;
+  if (holdsUuidBytes(field)) return "UUID";
   const type = valueTypeOf(field.type);
   const isInteger = DataType.isDecimal(type) && type.scale === 0 && type.bitWidth === 128;
   return isInteger && field.metadata.get(LOGICAL_TYPE) === "HUGEINT" ? "HUGEINT" : textTypeOf(field);

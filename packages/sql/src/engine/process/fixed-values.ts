@@ -53,7 +53,7 @@ export function fixedValues(
     case Type.Interval:
       return intervals(data, start, length);
     case Type.Duration:
-      return durations(data, start, length);
+      return duckdb.get_type_id(logical) === duckdb.Type.INTERVAL ? durations(data, start, length) : plain();
     default:
       return plain();
   }
@@ -72,8 +72,9 @@ export function valuesOf(data: Data, start: number, length: number): readonly un
  */
 export function uuids(data: Data, start: number, length: number): BigUint64Array {
   const words = new BigUint64Array(length * 2);
-  for (const [row, text] of (valuesOf(data, start, length) as readonly (string | null)[]).entries()) {
-    if (text === null) continue;
+  for (const [row, value] of valuesOf(data, start, length).entries()) {
+    if (value === null) continue;
+    const text = typeof value === "string" ? value : Buffer.from(value as Uint8Array).toString("hex");
     const uuid = canonicalUuid(text);
     if (uuid === undefined) {
       const message = `A UUID column holds ${JSON.stringify(text.slice(0, 60))}, which is not a UUID`;
@@ -114,7 +115,7 @@ function micros(data: Data, unit: TimeUnit, start: number, length: number): BigI
 }
 
 /** The engine stores a decimal number in 2, 4, 8 or 16 bytes, by its precision. */
-function decimals(data: Data, logical: LogicalType, start: number, length: number): Uint8Array {
+function decimals(data: Data, logical: LogicalType, start: number, length: number): ArrayBufferView {
   const { Type: SqlType } = duckdb;
   const from = (data.type as Decimal).bitWidth / 8;
   const to =
@@ -124,13 +125,13 @@ function decimals(data: Data, logical: LogicalType, start: number, length: numbe
   const { buffer, byteOffset } = data.values as Uint32Array;
   const source = new Uint8Array(buffer, byteOffset + start * from, length * from);
   if (from === to) return source;
-  const target = new Uint8Array(length * to);
-  for (let row = 0; row < length; row++) {
-    const value = source.subarray(row * from, (row + 1) * from);
-    target.set(value.subarray(0, to), row * to);
-    if (to > from && value[from - 1]! > 127) target.fill(255, row * to + from, (row + 1) * to);
-  }
-  return target;
+  const words = new Int32Array(source.buffer, source.byteOffset, source.length / 4);
+  const [stride, width] = [from / 4, Math.max(to / 4, 1)];
+  const target = new Int32Array(length * width);
+  for (let row = 0; row < length; row++)
+    for (let i = 0; i < width; i++)
+      target[row * width + i] = i < stride ? words[row * stride + i]! : words[(row + 1) * stride - 1]! >> 31;
+  return to === 2 ? new Int16Array(target) : target;
 }
 
 /** An interval of the engine is 4 bytes of months, 4 of days and 8 of microseconds. */

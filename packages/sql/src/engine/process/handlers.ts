@@ -25,6 +25,7 @@ export const handlers: Handlers = {
     return { version: instance.version };
   },
   plan: (request) => engine().planner.plan(request),
+  variants: (request) => engine().planner.variants(request),
   outline: (request) => engine().planner.outline(request),
   exec: ({ sql }) => engine().tables.exec(sql),
   load: ({ table, rows }) => engine().tables.load(table, rows),

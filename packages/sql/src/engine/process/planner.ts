@@ -67,6 +67,18 @@ export class Planner {
     }
   }
 
+  async variants({ setup, text }: PlanRequest): Promise<readonly number[]> {
+    const pooled = await this.#pool.take(setup);
+    try {
+      const prepared = await duckdb.prepare(pooled.connection, text).catch(() => undefined);
+      const count = prepared === undefined ? 0 : duckdb.prepared_statement_column_count(prepared);
+      const isVariant = (i: number) => duckdb.prepared_statement_column_type(prepared!, i) === Type.VARIANT;
+      return Array.from({ length: count }, (_, i) => i).filter(isVariant);
+    } finally {
+      await this.#pool.release(pooled);
+    }
+  }
+
   async outline(request: OutlineRequest): Promise<Outline | undefined> {
     const pooled = await this.#pool.take("");
     try {

@@ -20,6 +20,8 @@ import { ENTRY_BYTES } from "./text-entry.ts";
 
 const { Type } = duckdb;
 
+const DAY_MICROS = 86_400_000_000n;
+
 /** The first `length` values of a vector. */
 export function readVector(vector: Vector, logical: LogicalType, type: DataType, length: number): Data {
   const nullBitmap = validityOf(vector, length);
@@ -174,7 +176,13 @@ function readDecimals(vector: Vector, logical: LogicalType, length: number): Uin
 function readIntervals(vector: Vector, length: number): Int32Array {
   const words = new Int32Array(copyOf(duckdb.vector_get_data(vector, length * ENTRY_BYTES)).buffer);
   const times = new BigInt64Array(words.buffer);
-  for (let row = 0; row < length; row++) times[row * 2 + 1] = times[row * 2 + 1]! * 1000n;
+  for (let row = 0; row < length; row++) {
+    const micros = times[row * 2 + 1]!;
+    // 64 bits of nanoseconds hold only 292 years.
+    const days = BigInt.asIntN(64, micros * 1000n) === micros * 1000n ? 0n : micros / DAY_MICROS;
+    words[row * 4 + 1]! += Number(days);
+    times[row * 2 + 1] = (micros - days * DAY_MICROS) * 1000n;
+  }
   return words;
 }
 
