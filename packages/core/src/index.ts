@@ -40,13 +40,16 @@ export {
 export type {
   AnyLength,
   BoundOf,
+  IfUnknown,
   IndexValues,
   IndexValuesOf,
   Names,
   Selecting,
+  Selector,
   TableValues,
   TableValuesOf,
   Unchecked,
+  UnknownValues,
   ValuesOf,
 } from "./row-codec/index-values.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";

@@ -1,6 +1,7 @@
 /** Checks keys, and turns the key, prefix or range of a scan or watch into a range. */
 import { KhonsuError } from "./errors.ts";
 import { type KeyRange, prefixRange } from "./isolation/predicate.ts";
+import { isOptions } from "./unknown-options.ts";
 
 /** The longest key, in UTF-16 code units. */
 export const KEY_LENGTH_MAX = 4096;
@@ -48,8 +49,7 @@ export type KeySelection =
  *   it has the name of another store's bound, such as `start`.
  */
 export function toRange(selection: KeySelection): KeyRange {
-  // A string or an array has none of the properties, and would select every key.
-  if (typeof selection !== "object" || selection === null || !isRecord(selection)) {
+  if (!isOptions(selection, BOUNDS)) {
     throw invalidRange("expected an object such as { prefix }, { key } or { from, to }", selection);
   }
   const { key, prefix, from, to } = selection;
@@ -57,7 +57,7 @@ export function toRange(selection: KeySelection): KeyRange {
     if (bound !== undefined && typeof bound !== "string") throw invalidRange("bounds are strings", selection);
   }
   const foreign = FOREIGN_BOUNDS.find((name) => (selection as Record<string, unknown>)[name] !== undefined);
-  if (foreign !== undefined) throw unknownOption(foreign, ["key", "prefix", "from", "to"]);
+  if (foreign !== undefined) throw unknownOption(foreign, BOUNDS);
   const forms = [key !== undefined, prefix !== undefined, from !== undefined || to !== undefined];
   if (forms.filter(Boolean).length > 1) throw invalidRange("give a key, a prefix, or from and to", selection);
   if (key !== undefined) return { low: key, high: key, isHighIncluded: true };
@@ -65,6 +65,8 @@ export function toRange(selection: KeySelection): KeyRange {
   if (from !== undefined && to !== undefined && from > to) throw invalidRange("from is above to", selection);
   return { low: from ?? "", high: to, isHighIncluded: false };
 }
+
+const BOUNDS: readonly string[] = ["key", "prefix", "from", "to"];
 
 /** What other stores call the bounds of a range. */
 const FOREIGN_BOUNDS: readonly string[] = ["start", "end", "gt", "gte", "lt", "lte", "after", "before"];
@@ -85,10 +87,6 @@ export function refuseUnknownBounds(selection: KeySelection, known: readonly str
 function unknownOption(name: string, known: readonly string[]): KhonsuError {
   const why = `there is no option ${JSON.stringify(name)}, only ${known.join(", ")}`;
   return new KhonsuError("KHONSU_INVALID_RANGE", `Cannot select keys: ${why}`);
-}
-
-function isRecord(value: object): boolean {
-  return !Array.isArray(value) && !(value instanceof RegExp) && !(value instanceof String);
 }
 
 function invalidRange(why: string, selection: KeySelection): KhonsuError {

@@ -40,7 +40,7 @@ export {
   ownKeyOf,
   plainKeyName,
 } from "./row-codec/composite-key.ts";
-export type { BoundOf } from "./row-codec/index-values.ts";
+export type { BoundOf, IfUnknown } from "./row-codec/index-values.ts";
 export { ownRowType } from "./row-codec/own-row-type.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {

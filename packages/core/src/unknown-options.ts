@@ -3,11 +3,26 @@ import { KhonsuError } from "./errors.ts";
 
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options */
 export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
-  const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
+  const isObject = isOptions(options, known);
   const unknown = isObject ? unknownIn(options, known) : undefined;
   if (isObject && unknown === undefined) return;
   const found = isObject ? `has no option ${JSON.stringify(unknown)}` : "takes an object of options";
   throw new KhonsuError("KHONSU_INVALID_OPTION", `${method} ${found}. Its options are ${known.join(", ")}`);
+}
+
+/**
+ * Whether a value is a plain object, or an instance with one of the options. A date, a map or a promise has
+ * none of them, and as a range would select everything.
+ */
+export function isOptions(value: unknown, known: readonly string[]): value is object {
+  if (typeof value !== "object" || value === null) return false;
+  if (value.constructor === Object) return true;
+  if (Object.prototype.toString.call(value) !== "[object Object]") return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  // The `Object` of another realm is another function.
+  return (
+    prototype === null || Object.getPrototypeOf(prototype) === null || known.some((name) => name in value)
+  );
 }
 
 function unknownIn(options: object, known: readonly string[]): string | undefined {

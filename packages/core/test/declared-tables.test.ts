@@ -13,6 +13,7 @@ import {
   struct,
   vector,
 } from "../src/index.ts";
+import { settle, VirtualRuntime } from "./virtual-runtime.ts";
 
 const Pair = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 const Indexed = rowType(
@@ -90,6 +91,36 @@ test.each([false, true])(
       expect(byN.page({ limit: 3 }).rows.map((row) => row.id)).toEqual([count, 1, 0]);
       expect([byN.count(), byN.get(7919), byN.get(2 * 7919)]).toEqual([count, undefined, undefined]);
     });
+  },
+);
+
+test.each(["signal", "timeout"])(
+  "TB-13: the %s of a transaction ends the build of its index",
+  async (option) => {
+    const runtime = new VirtualRuntime();
+    let time = 0;
+    // Each look at the clock ends a slice of the build.
+    await using db = await Khonsu.open({
+      runtime: {
+        now: () => (time += 20),
+        schedule: (ms, run) => runtime.schedule(ms, run),
+        random: () => 0.5,
+      },
+    });
+    const ids = Int32Array.from({ length: 50_000 }, (_, i) => i);
+    await db.transact((tx) => tx.write("t", tableFromArrays({ id: ids, n: ids.toReversed() })));
+    await db.transact((tx) => tx.table("t", Pair).update(0, { n: -1 }));
+    const cancel = new AbortController();
+    const options = option === "signal" ? { signal: cancel.signal } : { timeout: 1 };
+    const defining = db.transact((tx) => tx.defineTable("t", Indexed), options).catch(({ code }) => code);
+    await settle();
+    cancel.abort();
+    for (let slice = 0; slice < 100; slice++) {
+      runtime.advance(1);
+      await settle();
+    }
+    expect(await defining).toBe(option === "signal" ? "KHONSU_ABORTED" : "KHONSU_TIMEOUT");
+    expect(await db.transact((tx) => tx.describeTable("t")!.indexes)).toEqual({});
   },
 );
 

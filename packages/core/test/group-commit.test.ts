@@ -2,12 +2,14 @@
  * Tests commits to a storage: how they are grouped, when they are acknowledged, and what remains after a
  * failed write.
  */
+import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import {
   type CommitRecord,
   Khonsu,
   MemoryStorage,
   type Mutation,
+  rowType,
   type Storage,
   type Transaction,
 } from "../src/index.ts";
@@ -32,6 +34,43 @@ function outcomes(promises: readonly Promise<unknown>[]): string[] {
   }
   return seen;
 }
+
+const Payment = rowType({ id: new Int32() }, { key: "id" });
+const pay = (tx: Transaction) => tx.table("payments", Payment).insert({ id: 1 });
+
+function payManually(db: Khonsu): Promise<unknown> {
+  const tx = db.begin();
+  tx.append("payments", Payment.toBatch([{ id: 1 }]));
+  return tx.commit();
+}
+
+function throwIfPaid(tx: Transaction): void {
+  if (tx.has("payments")) throw Object.assign(new Error("paid"), { code: "PAID" });
+}
+
+test.each([
+  ["a duplicate", (db: Khonsu) => db.transact(pay), "KHONSU_CONSTRAINT_VIOLATED"],
+  ["an error of the body", (db: Khonsu) => db.transact(throwIfPaid), "PAID"],
+  ["an error of an async body", (db: Khonsu) => db.transact(async (tx) => throwIfPaid(tx)), "PAID"],
+  ["a manual commit", payManually, "KHONSU_KEY_COLUMN_DUPLICATE"],
+  [
+    "a version mismatch",
+    (db: Khonsu) => db.transact((tx) => tx.write("payments", rows(1), { ifAbsent: true })),
+    "KHONSU_VERSION_MISMATCH",
+  ],
+])("IS-12: %s reveals no commit before it is durable", async (_, fail, code) => {
+  for (const isWritten of [true, false]) {
+    const storage = new ManualStorage();
+    const db = await Khonsu.open({ storage });
+    const seen = outcomes([db.transact(pay), fail(db)]);
+    await settle();
+    expect(seen).toEqual(["waits", "waits"]);
+    if (isWritten) storage.complete();
+    else storage.fail(new Error("disk"));
+    await settle();
+    expect(seen[1]).toBe(isWritten ? code : "KHONSU_STORAGE_FAILED");
+  }
+});
 
 test("commits of one turn are written together, and commits during a write form the next group", async () => {
   const storage = new ManualStorage();

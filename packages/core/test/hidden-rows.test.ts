@@ -70,6 +70,48 @@ test("rows that were skipped are seen again after a rollback to a savepoint", as
   expect(table.page({ limit: 1 }).rows[0]?.id).toBe(40);
 });
 
+test.each(["before", "within"])(
+  "undone blocks keep the reads of a queue short; read %s them",
+  async (when) => {
+    await using db = await jobs();
+    using tx = db.begin();
+    const table = tx.table("jobs", Job);
+    const checks = countChecks();
+    for (let id = 0; id < ROWS; id++) {
+      if (when === "before") expect(table.page({ limit: 1 }).rows[0]?.id).toBe(id);
+      tx.savepoint("job");
+      table.update(id, { due: -1 });
+      if (when === "within") expect(table.page({ limit: 1 }).rows).toEqual([{ id, due: -1 }]);
+      tx.rollbackTo("job");
+      tx.release("job");
+      table.delete(id);
+    }
+    expect(checks.length).toBeLessThan(100 * ROWS);
+  },
+);
+
+test.each([false, true])(
+  "an undone deletion splits the rows that are skipped; reverse: %s",
+  async (reverse) => {
+    await using db = await jobs();
+    using tx = db.begin();
+    const table = tx.table("jobs", Job);
+    const kept = [0, 300, 301, 640, ROWS - 1];
+    const idsLeft = () =>
+      table
+        .by("byDue")
+        .page({ reverse })
+        .rows.map(({ id }) => id);
+    for (let id = 0; id < ROWS; id++) if (!kept.includes(id)) table.delete(id);
+    tx.savepoint("kept");
+    for (const id of kept) table.delete(id);
+    expect(idsLeft()).toEqual([]);
+    tx.rollbackTo("kept");
+    expect(idsLeft()).toEqual(reverse ? kept.toReversed() : kept);
+    expect(idsLeft()).toEqual(reverse ? kept.toReversed() : kept);
+  },
+);
+
 test("a row that was read back cannot replace another commit, even if it is written again", async () => {
   await using db = await jobs();
   using tx = db.begin({ onConflict: "replace" });

@@ -78,6 +78,58 @@ test("variables and annotations that do not know the columns still compile", asy
   });
 });
 
+test("a value that is typed as unknown, or a number for a date, selects rows", () =>
+  withTickets(async (tickets) => {
+    const [code, owner, show]: unknown[] = ["a", "ann", 1n];
+    const byOwner = tickets.by("byOwner");
+    expect([tickets.by("byCode").get(code), byOwner.get(["ann", 5])]).toEqual([TICKET, TICKET]);
+    expect(byOwner.get([owner, TICKET.at])).toEqual(TICKET);
+    expect((await byOwner.page({ prefix: [owner], from: ["ann", 5] })).rows).toEqual([TICKET]);
+    expect([byOwner.count({ from: ["ann", 6] }), tickets.count({ prefix: [show] })]).toEqual([0, 1]);
+    // @ts-expect-error A date is no text.
+    expect(() => byOwner.get(["ann", "today"])).toThrow(/Cannot select rows/);
+    // @ts-expect-error A bound is an array.
+    expect(() => byOwner.count({ prefix: {} })).toThrow();
+  }));
+
+class Day {
+  readonly #number = 5;
+  valueOf() {
+    return this.#number;
+  }
+}
+
+test.each([
+  new Date(5),
+  new Map([["prefix", ["ann"]]]),
+  new Set(),
+  Promise.resolve({}),
+  new Uint8Array(0),
+  /ann/,
+  new Day(),
+  Object(5),
+  undefined,
+  null,
+])("%o is no range, and never selects everything", (range) =>
+  withTickets((tickets, tx) => {
+    expect(() => tickets.by("byOwner").delete(range as never)).toThrow(/takes an object of options/);
+    expect(() => tickets.deleteRange(range as never)).toThrow(/takes an object of options/);
+    if (range !== undefined) expect(() => tx.scan(range as never)).toThrow(/Cannot select keys/);
+    expect(tickets.count()).toBe(1);
+  }),
+);
+
+test("an instance of a class is a range if it has a bound", () =>
+  withTickets((tickets) => {
+    class Owner {
+      get prefix() {
+        return ["bob"] as const;
+      }
+    }
+    expect(tickets.by("byOwner").count(new Owner())).toBe(0);
+    expect(tickets.by("byOwner").count(Object.create(null))).toBe(1);
+  }));
+
 test("the error for a value of a range names its option and column", () =>
   withTickets((tickets) => {
     // @ts-expect-error `from` starts with the owner.

@@ -6,7 +6,14 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
-import { isKhonsuError, Khonsu, optional, rowType, type Transaction } from "../src/index.ts";
+import {
+  isKhonsuError,
+  Khonsu,
+  type OpenOptions,
+  optional,
+  rowType,
+  type Transaction,
+} from "../src/index.ts";
 
 const COLUMNS = { id: new Int32(), code: new Int32(), size: optional(new Int32()) };
 const Plain = rowType(COLUMNS, { key: "id" });
@@ -50,7 +57,15 @@ const WRITES: Call[] = [
   (tx) => tx.write("t", Priced.toBatch([PRICED_ROW])),
   (tx) => tx.upsert("t", Priced.toBatch([PRICED_ROW])),
   (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW]), { keyColumn: "code" }),
+  (tx) => tx.append("t", Plain.toBatch([NEW_ROW])),
+  (tx) => tx.table("t", Indexed).upsert(NEW_ROW),
+  (tx) => tx.table("t", Indexed).update(1, { code: 2 }),
+  (tx) => tx.table("t", Indexed).delete(1),
+  (tx) => tx.table("t", Sized).upsert(NEW_ROW),
   (tx) => tx.delete("t"),
+  (tx) => [tx.delete("t"), tx.write("t", Priced.toBatch([PRICED_ROW]))],
+  (tx) => [tx.delete("t"), tx.table("t", Indexed).insert(NEW_ROW)],
+  (tx) => [tx.delete("t"), tx.defineTable("t", ByCode)],
   (tx) => tx.defineTable("t", Indexed),
   (tx) => tx.defineTable("t", Sized),
   (tx) => tx.defineTable("t", Priced),
@@ -86,8 +101,8 @@ const commits = (tx: Transaction) =>
  * `other` commits first, and reads a key that `own` writes, so it has to be first in the serial order too.
  * Undefined if either fails to commit.
  */
-async function run(start: Call, own: Call[], other: Call, isConcurrent: boolean) {
-  await using db = await Khonsu.open();
+async function run(start: Call, own: Call[], other: Call, isConcurrent: boolean, options: OpenOptions) {
+  await using db = await Khonsu.open(options);
   await db.transact(start);
   const early = isConcurrent ? db.begin() : undefined;
   const first = db.begin();
@@ -103,10 +118,12 @@ async function run(start: Call, own: Call[], other: Call, isConcurrent: boolean)
 }
 
 /** Returns whether both have committed. */
-async function check(start: Call, own: Call[], other: Call): Promise<boolean> {
-  const concurrent = await run(start, own, other, true);
+async function check(start: Call, own: Call[], other: Call, options: OpenOptions = {}): Promise<boolean> {
+  const concurrent = await run(start, own, other, true, options);
   if (concurrent === undefined) return false;
-  expect.soft(concurrent, `${own.join("; ")} beside ${other}`).toEqual(await run(start, own, other, false));
+  expect
+    .soft(concurrent, `${own.join("; ")} beside ${other}`)
+    .toEqual(await run(start, own, other, false, options));
   return true;
 }
 
@@ -116,6 +133,17 @@ test.each(Object.entries(STARTS))("each call beside each write of a table that i
     for (const other of WRITES) committed += Number(await check(start, [call], other));
   expect(committed).toBeGreaterThan(CALLS.length);
 });
+
+test.each(Object.entries(STARTS))(
+  "each write that replaces another, in a table that is %s",
+  async (_, start) => {
+    let committed = 0;
+    for (const write of WRITES)
+      for (const other of WRITES)
+        committed += Number(await check(start, [write], other, { onConflict: "replace" }));
+    expect(committed).toBeGreaterThan(4 * WRITES.length);
+  },
+);
 
 /** Without the write, no write conflict hides a missing read. Only a refusal of the call counts. */
 function refusalAfter(write: Call, call: Call): Call {
@@ -168,10 +196,11 @@ test.each([
 
 test.each(Object.entries(STARTS))("three calls beside a write of a table that is %s", async (_, start) => {
   const random = new Random(1);
-  for (let n = howMany(200, 5000); n > 0; n--)
+  for (let n = howMany(400, 10_000); n > 0; n--)
     await check(
       start,
       [WRITES, CALLS, CALLS].map((calls) => random.pick(calls)),
       random.pick(WRITES),
+      { onConflict: n % 2 === 0 ? "fail" : "replace" },
     );
 });

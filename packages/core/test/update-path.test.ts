@@ -21,6 +21,7 @@ test("the source files that one row update passes through", () => {
       "isolation/write-set.ts",
       "row-api/keyed-table.ts",
       "row-api/open-table.ts",
+      "store/commit-history.ts",
       "store/publication.ts",
       "store/store.ts",
       "store/transaction.ts",

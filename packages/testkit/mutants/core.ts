@@ -415,7 +415,7 @@ const durabilityMutants: readonly Mutant[] = [
   {
     name: "history-lists-forgotten-commit",
     description: "The history lists a commit that it reports as forgotten.",
-    file: source("store/publication.ts"),
+    file: source("store/commit-history.ts"),
     search: "if (committed.timestamp > forgottenUpTo) yield",
     replace: "if (committed.timestamp >= forgottenUpTo) yield",
   },

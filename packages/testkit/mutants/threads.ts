@@ -96,7 +96,7 @@ const mutants: readonly Mutant[] = [
     name: "th-10-no-priority",
     description: "A commit that keeps losing never takes the priority.",
     file: threads("log/priority.ts"),
-    search: "if (this.#lostMs > LOST_MS_MIN) this.#take(attemptMs);",
+    search: "if (this.#lostMs > LOST_MS_MIN) this.#take(DURATION_MIN_MS + 4 * attemptMs);",
     replace: "void attemptMs;",
   },
   {

@@ -72,6 +72,16 @@ export const jobs = {
     loop().catch(() => {});
   },
 
+  /** Increments a key without a pause, until it is negative. */
+  async increment(key: string): Promise<void> {
+    const body = (tx: Transaction) => {
+      const value = numberAt(tx, key) ?? 0;
+      if (value >= 0) tx.write(key, filled(value + 1));
+      return value >= 0;
+    };
+    while (await db.transact(body, { maxRetries: Number.POSITIVE_INFINITY }));
+  },
+
   async transfer(count: number, accounts: number, first: number): Promise<void> {
     for (let i = first; i < first + count; i++) {
       const body = (tx: Transaction) => {

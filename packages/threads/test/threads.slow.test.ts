@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { check } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { LevelStorage } from "@khonsu/storage-level";
@@ -34,6 +35,23 @@ test("retry and watch see the commits of other threads", async () => {
   for await (const { changes } of watch) if (seen.push(changes[0]!.batch!.get(0)!.value) === 50) break;
   expect(seen).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   await turns;
+});
+
+test.each(["computes", "awaits"])("IS-15: a body that %s commits beside a fast writer", async (kind) => {
+  await using db = await SharedKhonsu.open();
+  await using fast = await Thread.joining(db.handle);
+  const incrementing = fast.run("increment", "hot");
+  await db.transact((tx) => check(tx, tx.has("hot")));
+  const slowly = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+  await db.transact(
+    (tx) => {
+      tx.write("hot", filled(-numberAt(tx, "hot")!));
+      return kind === "computes" ? slowly() : sleep(20);
+    },
+    { maxRetries: 30 },
+  );
+  await incrementing;
+  expect(await look(db, "hot")).toBeLessThan(0);
 });
 
 test("a live query follows the commits of another thread", async () => {

@@ -19,7 +19,7 @@ import {
   type Unchecked,
 } from "@khonsu/core";
 import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
-import { type BoundOf, emptyTable, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
+import { type BoundOf, emptyTable, type IfUnknown, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
@@ -42,7 +42,7 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
    * ```
    */
-  get(value: V["value"]): Promise<R | undefined>;
+  get<T = never>(value: V["value"] | IfUnknown<T>): Promise<R | undefined>;
   /**
    * Returns rows in index order.
    *
@@ -53,7 +53,7 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * );
    * ```
    */
-  page(options?: PageOptions<BoundOf<V>>): Promise<Page<R>>;
+  page<T = never>(options?: PageOptions<BoundOf<V, T>>): Promise<Page<R>>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -64,7 +64,7 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * );
    * ```
    */
-  count(range?: RangeOptions<BoundOf<V>>): Promise<number>;
+  count<T = never>(range?: RangeOptions<BoundOf<V, T>>): Promise<number>;
   /**
    * Deletes the rows in a range of the index, and returns how many were deleted.
    *
@@ -73,7 +73,7 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * await client.transact((tx) => tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] }));
    * ```
    */
-  delete(range: RangeOptions<BoundOf<V>>): Promise<number>;
+  delete<T = never>(range: RangeOptions<BoundOf<V, T>>): Promise<number>;
 }
 
 type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
@@ -223,7 +223,7 @@ export class ClusterTable<
    * const { rows, cursor } = await client.transact((tx) => tx.table("orders", Order).page({ limit: 20 }));
    * ```
    */
-  page(options: PageOptions<BoundOf<X["key"]>> = {}): Promise<Page<R>> {
+  page<T = never>(options: PageOptions<BoundOf<X["key"], T>> = {}): Promise<Page<R>> {
     return this.#index("").page(options);
   }
 
@@ -235,7 +235,7 @@ export class ClusterTable<
    * const count = await client.transact((tx) => tx.table("orders", Order).count({ from: [100] }));
    * ```
    */
-  count(range: RangeOptions<BoundOf<X["key"]>> = {}): Promise<number> {
+  count<T = never>(range: RangeOptions<BoundOf<X["key"], T>> = {}): Promise<number> {
     return this.#index("").count(range);
   }
 
@@ -247,7 +247,7 @@ export class ClusterTable<
    * const deleted = await client.transact((tx) => tx.table("orders", Order).deleteRange({ to: [100] }));
    * ```
    */
-  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): Promise<number> {
+  deleteRange<T = never>(range: RangeOptions<BoundOf<X["key"], T>>): Promise<number> {
     return this.#index("").delete(range);
   }
 

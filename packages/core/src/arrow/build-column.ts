@@ -69,7 +69,7 @@ export function offsetsOf(type: DataType, lengths: readonly number[]): Int32Arra
     end += lengths[row]!;
     offsets[row + 1] = isLarge ? BigInt(end) : end;
   }
-  assertAddressable(type, end);
+  if (!isLarge) assertAddressable(type, end);
   return offsets;
 }
 

@@ -79,6 +79,16 @@ export function columnSize(column: Data, from = 0, to = column.length): number {
   }
 }
 
+/** The bytes of the buffers that a column refers to, with those of its dictionaries. It visits no rows. */
+export function bufferBytes(column: Data): number {
+  const { values, valueOffsets, children, dictionary, variadicBuffers } = column;
+  let bytes = (values?.byteLength ?? 0) + (valueOffsets?.byteLength ?? 0);
+  for (let i = 0; i < children.length; i++) bytes += bufferBytes(children[i]!);
+  if (dictionary !== undefined) for (const chunk of dictionary.data) bytes += bufferBytes(chunk);
+  for (let i = 0; i < variadicBuffers.length; i++) bytes += variadicBuffers[i]!.byteLength;
+  return bytes;
+}
+
 /** @param counted gets a set for each dictionary, with the values that have been counted */
 function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
   const { type } = data;

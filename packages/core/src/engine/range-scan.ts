@@ -65,9 +65,9 @@ function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isCh
     index.scan(range, isReverse, visit);
     if (hidden === 0 || hidden % HIDDEN_RUN_MIN > 0 || lastHidden === before) return found;
     const [first, last] = [index.entryAt(firstHidden), index.entryAt(lastHidden)];
-    const run = isReverse
-      ? reader.hiddenRunsOf(index).add(last, first)
-      : reader.hiddenRunsOf(index).add(first, last);
+    const runs = reader.hiddenRunsOf(index);
+    runs.revealUndone(reader.table.primary, index);
+    const run = isReverse ? runs.add(last, first) : runs.add(first, last);
     range = isReverse
       ? { ...range, high: { values: run.low, isAfter: false } }
       : { ...range, low: { values: run.high, isAfter: true } };

@@ -16,6 +16,7 @@ import { LargeMap } from "../isolation/large-map.ts";
 import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
 import { conformColumn } from "../table/conform.ts";
 import { measureSize } from "./capacity.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
@@ -127,8 +128,8 @@ export class RowBuffer {
   declare sources: readonly RecordBatch[];
   /** Increases with each write and each rollback. */
   declare revision: number;
-  /** Increases with each write that is undone. */
-  declare rollbacks: number;
+  /** The keys that have left the buffer by a rollback, in that order. They may have returned since. */
+  declare undoneKeys: readonly KeyValue[];
   declare inserts: number;
   /** Whether a row was written with the policy `ignore`. */
   declare mayIgnore: boolean;
@@ -139,6 +140,8 @@ export class RowBuffer {
   declare mayHaveMoved: boolean;
   /** The columns of the first row that was put, unless the transaction had found the table by then. */
   declare newTableSchema?: Schema | undefined;
+  /** Those through which rows were written whose conflicts may be resolved (RW-23). */
+  declare rowTypes: readonly Pick<SomeRowType, "schema" | "isDeclaring">[];
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */
@@ -153,12 +156,13 @@ export class RowBuffer {
     this.rows = first === undefined ? NONE : [first];
     this.sources = NONE;
     this.revision = 0;
-    this.rollbacks = 0;
+    this.undoneKeys = NONE;
     this.inserts = 0;
     this.mayIgnore = first !== undefined && first.onConflict === "ignore";
     this.hasRangeReads = false;
     this.hasIgnored = false;
     this.mayHaveMoved = false;
+    this.rowTypes = NONE;
     this.entries = undefined;
     this.laterWrites = undefined;
     this.byKey = undefined;
@@ -266,7 +270,7 @@ export class RowBuffer {
     isPartial = false,
   ): void {
     savepoints.onRollback(() => {
-      this.rollbacks++;
+      if (earlier === undefined && row.key !== null) this.undoneKeys = appended(this.undoneKeys, row.key);
       // IS-5: a rollback does not undo reads.
       if (earlier !== undefined && isPartial) earlier.isReadBack ||= row.isReadBack;
       if (earlier === undefined) (this.rows as PendingRow[]).pop();

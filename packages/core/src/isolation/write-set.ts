@@ -76,6 +76,11 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   declare ownsDefinition: boolean;
   /** The committed value whose definition a put has taken over. Null if it has taken over none. */
   declare inheritsFrom: V | undefined | null;
+  /**
+   * Set if a put or a deletion has taken the place of earlier writes. These were accepted by the definition
+   * of the value that the transaction saw, and possibly by its columns.
+   */
+  declare discarded: { readonly seen: V | undefined; readonly usedColumns: boolean } | undefined;
   /** Whether the key is protected as a whole. A write of rows or a merge may accompany that. */
   declare isEnsured: boolean;
   /** Set by validation: the old value, the new value, and the newest version of the key if it has a chain. */
@@ -104,6 +109,7 @@ export class WriteEntry<V, P> implements WriteResult<V> {
     this.isReadBack = false;
     this.ownsDefinition = false;
     this.inheritsFrom = null;
+    this.discarded = undefined;
     this.isEnsured = operation.kind === "ensure";
     this.base = undefined;
     this.result = undefined;

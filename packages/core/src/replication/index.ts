@@ -9,6 +9,7 @@ export { changedAt } from "../isolation/write-set.ts";
 export { StorageFailure } from "../storage/commit-log.ts";
 export { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
 export { type LoadedStore, loadStore } from "../store/load-store.ts";
+export type { AbortScope } from "../transaction/abort-scope.ts";
 export type { Entry } from "../transaction/conflict-policy.ts";
 export { MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 export { checkTransactOptions } from "../transaction/transact.ts";

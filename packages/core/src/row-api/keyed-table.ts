@@ -10,7 +10,7 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
 import { KhonsuError } from "../errors.ts";
-import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
+import type { BoundOf, IfUnknown, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
@@ -41,7 +41,7 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const first = tx.table("orders", Order).by("byCustomer").get(42);
    * ```
    */
-  get(value: V["value"]): R | undefined;
+  get<T = never>(value: V["value"] | IfUnknown<T>): R | undefined;
   /**
    * Returns rows in index order.
    *
@@ -51,7 +51,7 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const { rows, cursor } = byCustomer.page({ prefix: [42], limit: 20 });
    * ```
    */
-  page(options?: PageOptions<BoundOf<V>>): Page<R>;
+  page<T = never>(options?: PageOptions<BoundOf<V, T>>): Page<R>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -60,7 +60,7 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const count = tx.table("orders", Order).by("byCustomer").count({ prefix: [42] });
    * ```
    */
-  count(range?: RangeOptions<BoundOf<V>>): number;
+  count<T = never>(range?: RangeOptions<BoundOf<V, T>>): number;
   /**
    * Deletes the rows in a range of the index, and returns how many were deleted.
    *
@@ -69,7 +69,7 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const deleted = tx.table("orders", Order).by("byCustomer").delete({ prefix: [42] });
    * ```
    */
-  delete(range: RangeOptions<BoundOf<V>>): number;
+  delete<T = never>(range: RangeOptions<BoundOf<V, T>>): number;
 }
 
 export class KeyedTable<
@@ -189,7 +189,7 @@ export class KeyedTable<
     )
       throw open.noteRefusal(columnMismatch(this.#name, binding.missingField, undefined));
     if (binding.extraFields !== undefined) pending.nullFields = binding.extraFields;
-    open.write(pending, this.#policy);
+    this.#writeUnread(open, pending);
   }
 
   /**
@@ -249,7 +249,7 @@ export class KeyedTable<
    * ```
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`; as `get`.
    */
-  page(options: PageOptions<BoundOf<X["key"]>> = {}): Page<R> {
+  page<T = never>(options: PageOptions<BoundOf<X["key"], T>> = {}): Page<R> {
     return pageOf(this.#ranges(), this.#type, "", options) as Page<R>;
   }
 
@@ -261,7 +261,7 @@ export class KeyedTable<
    * const count = tx.table("orders", Order).count({ from: [100], to: [200] });
    * ```
    */
-  count(range: RangeOptions<BoundOf<X["key"]>> = {}): number {
+  count<T = never>(range: RangeOptions<BoundOf<X["key"], T>> = {}): number {
     return countOf(this.#ranges(), this.#type, "", range);
   }
 
@@ -273,7 +273,7 @@ export class KeyedTable<
    * const deleted = tx.table("orders", Order).deleteRange({ to: [100] });
    * ```
    */
-  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): number {
+  deleteRange<T = never>(range: RangeOptions<BoundOf<X["key"], T>>): number {
     return this.#deleteRange("", range);
   }
 
@@ -358,14 +358,20 @@ export class KeyedTable<
     if (!open.exists) open.noteRead();
     else if (this.#declare(open)) this.#delete(key, undefined);
     else
-      open.write(new PendingRow(key, undefined, open.rowIdOf(found), this.#policy.onConflict), this.#policy);
+      this.#writeUnread(open, new PendingRow(key, undefined, open.rowIdOf(found), this.#policy.onConflict));
+  }
+
+  /** Other writes follow a read, which includes the definition of the table. */
+  #writeUnread(open: TableAccess, row: PendingRow): void {
+    open.write(row, this.#policy);
+    if (this.#policy.onConflict !== "fail") open.noteRowType(this.#type);
   }
 
   /** The first write through a row type with indexes or a composite key declares the table. */
   #declare({ table }: TableAccess): boolean {
     if (!this.#type.isDeclaring || table.definition !== undefined) return false;
     if (this.#source.declared(this.#state, this.#name) !== undefined) return false;
-    this.#source.define(this.#state, this.#name, defineOf(this.#type));
+    this.#source.define(this.#state, this.#name, { ...defineOf(this.#type), isImplicit: true });
     return true;
   }
 }

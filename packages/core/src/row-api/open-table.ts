@@ -17,10 +17,12 @@ import { isTableBy, Table } from "../engine/table.ts";
 import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../engine/table-reader.ts";
 import { TableReads } from "../engine/table-reads.ts";
 import { tableBy, type Value } from "../engine/value.ts";
+import { appended } from "../isolation/growing-list.ts";
 import type { DeferredRead } from "../isolation/open-transactions.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { WriteEntry } from "../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
 import { keyMismatch } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import { hasUncertainBaselines, noteRowRead, noteRowWrite, readTimesOf } from "../transaction/baselines.ts";
@@ -259,6 +261,12 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (isFirst && version !== undefined && !state.active.isReadCommitted)
       this.writeFirst(version, row, policy);
     else this.writeNext(row, policy);
+  }
+
+  noteRowType(type: SomeRowType): void {
+    const buffer = this.buffer!;
+    if (this.state.active.level === "serializable" && !buffer.rowTypes.includes(type))
+      buffer.rowTypes = appended(buffer.rowTypes, type);
   }
 
   private writeFirst(version: Version<Value>, row: PendingRow, policy: ConflictPolicy): void {

@@ -14,6 +14,7 @@ import { plainSortReader, type SortValue } from "../table/sort-value.ts";
 import { checkCount } from "../transaction/options.ts";
 import type { PageOptions, RangeOptions } from "../transaction/table-api.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
+import { isDate } from "../value-kinds.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 type AnyRowType = SomeRowType<object>;
@@ -179,7 +180,14 @@ function converterOf(
   const codec = codecsOf(schema)[position]!;
   const read = plainSortReader(schema, position);
   const convert = (value: unknown) => read(codec.keep(own < 0 ? value : type.storedValue(own, value)));
-  if (!DataType.isUtf8(schema.fields[position]!.type) || type.columnTypes[own] !== undefined) return convert;
+  const columnType = type.columnTypes[own];
+  if (columnType !== undefined && DataType.isTimestamp(schema.fields[position]!.type)) {
+    return (value) => {
+      const date = typeof value === "number" ? columnType.fromStored(value) : undefined;
+      return convert(isDate(date) ? date : value);
+    };
+  }
+  if (!DataType.isUtf8(schema.fields[position]!.type) || columnType !== undefined) return convert;
   // ASCII text is its own sort value.
   return (value) => (typeof value === "string" && isAscii(value) ? value : convert(value));
 }

@@ -4,6 +4,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { Define } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
@@ -40,6 +41,8 @@ export interface TableAccess {
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number;
   write(row: PendingRow, policy: ConflictPolicy): void;
+  /** Called after a write that no read precedes, and whose conflict may be resolved (RW-23). */
+  noteRowType(type: SomeRowType): void;
   /** Undefined in an embedded store. */
   readonly heap?: HeapGuard;
 }

@@ -86,6 +86,7 @@ class BatchSource implements TableSource {
       writesWholeRows: true,
       noteRefusal: (error) => error,
       noteRead: () => {},
+      noteRowType: () => {},
       find: (key) => table.rowAt(key, NEWEST),
       mayHave: (key) => table.rowAt(key, NEWEST) !== undefined,
       select: (index, query) => selectRows(reader, index, query, null),

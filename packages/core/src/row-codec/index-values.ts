@@ -19,7 +19,27 @@ export interface TableValues {
   readonly indexes: Readonly<Record<string, IndexValues>>;
 }
 
-export type BoundOf<V extends IndexValues> = 0 extends 1 & V ? readonly unknown[] : V["bound"];
+/**
+ * `T` if that is `unknown`, or an array with such an item. A method infers `T` from its argument. So it
+ * accepts a value that only the store can check, such as one from a request, and refuses one of a wrong type.
+ */
+export type IfUnknown<T> = unknown extends T
+  ? T
+  : T extends readonly (infer Item)[]
+    ? unknown extends Item
+      ? T
+      : never
+    : never;
+
+/** @typeParam T as for `IfUnknown`, for the values of a bound */
+export type BoundOf<V extends IndexValues, T = never> = 0 extends 1 & V
+  ? readonly unknown[]
+  : V["bound"] | UnknownValues<T>;
+
+export type UnknownValues<T> = unknown extends T ? readonly T[] : never;
+
+/** A date may be given in milliseconds. */
+export type Selector<T> = T extends Date ? T | number : T;
 
 export type Names = readonly string[];
 
@@ -34,9 +54,9 @@ export interface TableValuesOf<R, Key extends Names, On extends Readonly<Record<
 /** @typeParam Ties the other key columns, which order equal entries and may follow in a bound */
 export type IndexValuesOf<R, On extends Names, Ties> = number extends On["length"]
   ? IndexValues
-  : Selecting<ValuesOf<R, On>, R[Ties & keyof R]>;
+  : Selecting<ValuesOf<R, On>, Selector<R[Ties & keyof R]>>;
 
-export type ValuesOf<R, On extends Names> = { readonly [P in keyof On]: R[On[P] & keyof R] };
+export type ValuesOf<R, On extends Names> = { readonly [P in keyof On]: Selector<R[On[P] & keyof R]> };
 
 export interface Selecting<Values extends readonly unknown[], Tie> {
   readonly value: Values | AnyLength<Values[number]> | (Values["length"] extends 1 ? Values[0] : never);

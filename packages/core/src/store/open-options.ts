@@ -17,7 +17,10 @@ export interface OpenOptions {
   readonly keyColumn?: string | null | undefined;
   /** The default for `transact`. Default: 100. */
   readonly maxRetries?: number | undefined;
-  /** How many commits the store keeps for a `watch` that begins in the past. Default: 1024. */
+  /**
+   * How many commits the store keeps for a `watch` that begins in the past. By default it keeps 1,024, or
+   * fewer if the data that they have replaced exceeds 64 MiB. A number given here holds whatever their size.
+   */
   readonly watchHistoryCommits?: number | undefined;
   /**
    * Reports transactions that were begun manually and never ended. Default: true unless NODE_ENV is

@@ -30,6 +30,8 @@ import {
   TransactionState,
 } from "../transaction/transaction-state.ts";
 import type { Watch, WatchOptions } from "../watch/watcher.ts";
+import { historyLimitsOf } from "./commit-history.ts";
+import { StoreContention } from "./contention.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
 import { type LoadedStore, loadStore } from "./load-store.ts";
@@ -209,6 +211,8 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   stopped: KhonsuError | undefined = undefined;
   readonly ending = new Ending();
   readonly counters = new CommitCounters();
+  /** @internal */
+  readonly contention = new StoreContention();
   readonly #isolation: IsolationLevel;
   readonly #policy: ConflictPolicy;
   readonly #storage: Storage | undefined;
@@ -218,7 +222,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   #closing: Promise<void> | undefined = undefined;
 
   constructor(options: OpenOptions, { manager, hasDefinitions }: LoadedStore) {
-    const { isolation = "serializable", watchHistoryCommits = 1024 } = options;
+    const { isolation = "serializable" } = options;
     this.manager = manager;
     this.hasDefinitions = hasDefinitions;
     this.runtime = options.runtime ?? systemRuntime;
@@ -230,7 +234,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     this.takesDefinitions = options.storage === undefined || options.storage.takesDefinitions === true;
     this.publication = new Publication({
       storage: options.storage,
-      historyCommits: watchHistoryCommits,
+      historyLimits: historyLimitsOf(options.watchHistoryCommits),
       lastCommit: manager.lastCommit,
       onFailure: (error) => this.stop(error),
     });
@@ -353,19 +357,24 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     return new TransactionState(this, active, mergePolicy(this.#policy, options), isManaged);
   }
 
-  commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
+  commit(state: TransactionState, abort?: AbortScope): CommitTimestamp | Promise<CommitTimestamp> {
     state.checkUsable(0);
     const building =
       this.hasDefinitions && state.hasWholeWrites ? indexBuildOf(state, this.runtime) : undefined;
-    return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state);
+    return building === undefined ? this.#commitNow(state) : this.#commitAfter(building, state, abort);
   }
 
   /** Other transactions continue while the new indexes of this one are built (TB-13). */
-  async #commitAfter(building: IndexBuild, state: TransactionState): Promise<CommitTimestamp> {
+  async #commitAfter(
+    building: IndexBuild,
+    state: TransactionState,
+    abort: AbortScope | undefined,
+  ): Promise<CommitTimestamp> {
     state.status = "committing";
     this.noteAge(state.active);
     try {
-      await building(() => this.stopped === undefined);
+      await building(() => this.stopped === undefined && abort?.error === undefined);
+      if (abort?.error !== undefined) throw abort.error;
       state.status = "open";
       state.checkUsable(0);
       return this.#commitNow(state);
@@ -387,6 +396,11 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   /** A separate method, because its closure would make each commit allocate a context. */
   #whenDurable(state: TransactionState, timestamp: CommitTimestamp): Promise<CommitTimestamp> {
     return this.publication.whenDurable(timestamp).then(() => committed(state, timestamp));
+  }
+
+  whenAllDurable(): Promise<void> | undefined {
+    const { lastCommit } = this.manager;
+    return this.publication.isDurable(lastCommit) ? undefined : this.publication.whenDurable(lastCommit);
   }
 
   rolledBack(): void {

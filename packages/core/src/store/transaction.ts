@@ -438,11 +438,20 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    *   not be on disk; `KHONSU_HOOK_FAILED`: the transaction has committed.
    */
   commit(): Promise<CommitTimestamp> {
+    const state = this.#state;
     try {
-      this.#state.checkManualEnd(this.#scope, "commit");
-      return Promise.resolve(this.#state.host.commit(this.#state));
+      state.checkManualEnd(this.#scope, "commit");
+      const committing = state.host.commit(state);
+      if (typeof committing === "number") return Promise.resolve(committing);
+      return committing.catch((error) => failOnceDurable(state, error));
     } catch (error) {
-      return Promise.reject(error);
+      return failOnceDurable(state, error);
     }
   }
+}
+
+/** A refusal, such as that of a duplicate, reveals a commit as a read does (IS-12). */
+function failOnceDurable({ host, status }: TransactionState, error: unknown): Promise<never> {
+  const pending = status === "rolled back" ? host.whenAllDurable() : undefined;
+  return pending === undefined ? Promise.reject(error) : pending.then(() => Promise.reject(error));
 }

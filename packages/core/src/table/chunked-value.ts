@@ -9,10 +9,15 @@
  *   So each row is copied at most three times, and n rows from small appends take about 200 chunks plus one
  *   per 2^18 rows.
  * - When the chunks are combined, into one batch or into equal ones, the result replaces the list.
+ *
+ * Snapshots and the history of commits keep earlier versions. If each kept its own combined batch, a key that
+ * is read after every append would take a copy for each commit. So the version that was combined last gives
+ * up its batch once a longer one is combined, and from then on takes its rows from that one.
  */
 import { type RecordBatch, type Schema, Table } from "apache-arrow";
 import { concatBatches, concatWidening, gatherAll, gatherRows, narrowed } from "../arrow/concat.ts";
-import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
+import { hasDictionaries, haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
+import { bufferBytes } from "../arrow/logical-size.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
 import { assertRowsFit } from "../arrow/schema.ts";
@@ -37,7 +42,12 @@ export class ChunkedValue {
   readonly #lineage: object;
   /** The rows before `#last`. */
   #parent: ChunkedValue | undefined;
-  #last: RecordBatch;
+  /** The last chunk, or else a longer value that begins with all rows of this one, which has no parent. */
+  #tail: RecordBatch | ChunkedValue;
+  /** Whether `toBatch` has made `#tail`. */
+  #isCombined = false;
+  /** The slices that shorter values have taken, by their lengths. Caches rely on the identity of a batch. */
+  #prefixes: Map<number, RecordBatch> | undefined = undefined;
   /** How many chunks at the end of the list have the size class of `#last`. */
   readonly #run: number;
   /** Computed at the first append. Invariant: the chunks can be combined into one batch. */
@@ -47,10 +57,25 @@ export class ChunkedValue {
     this.schema = parent?.schema ?? last.schema;
     this.numRows = (parent?.numRows ?? 0) + last.numRows;
     this.#parent = parent;
-    this.#last = last;
+    this.#tail = last;
     const continues = parent !== undefined && sizeClass(parent.#last) === sizeClass(last);
     this.#run = continues ? parent.#run + 1 : 1;
     this.#lineage = lineage;
+  }
+
+  get #last(): RecordBatch {
+    let tail = this.#tail;
+    if (!(tail instanceof ChunkedValue)) return tail;
+    while (tail.#tail instanceof ChunkedValue) tail = tail.#tail;
+    tail.#prefixes ??= new Map();
+    if (!tail.#prefixes.has(this.numRows))
+      tail.#prefixes.set(this.numRows, tail.toBatch().slice(0, this.numRows));
+    return tail.#prefixes.get(this.numRows)!;
+  }
+
+  /** The bytes that this value alone keeps in memory once a longer one has been combined. */
+  get unsharedBytes(): number {
+    return this.#isCombined && hasDictionaries(this.schema) ? bufferBytes(this.#last.data) : 0;
   }
 
   /** The batch as a value of one chunk. */
@@ -98,11 +123,16 @@ export class ChunkedValue {
    */
   chunksAddedTo(base: ChunkedValue): readonly RecordBatch[] | undefined {
     if (base.#lineage !== this.#lineage || base.numRows > this.numRows) return undefined;
+    return this.chunksFrom(base.numRows);
+  }
+
+  /** The rows from this position on. */
+  chunksFrom(position: number): readonly RecordBatch[] {
     const added: RecordBatch[] = [];
     let node: ChunkedValue | undefined = this;
-    for (; node !== undefined && node.numRows > base.numRows; node = node.#parent) {
+    for (; node !== undefined && node.numRows > position; node = node.#parent) {
       const start = node.numRows - node.#last.numRows;
-      added.push(start >= base.numRows ? node.#last : node.#last.slice(base.numRows - start));
+      added.push(start >= position ? node.#last : node.#last.slice(position - start));
     }
     return added.reverse();
   }
@@ -115,9 +145,15 @@ export class ChunkedValue {
    */
   toBatch(table?: { toBatch(): RecordBatch }): RecordBatch {
     if (this.#parent !== undefined) {
-      this.#last = table?.toBatch() ?? concatBatches(this.chunks());
+      let first = this.#parent;
+      while (first.#parent !== undefined) first = first.#parent;
+      this.#tail = table?.toBatch() ?? concatBatches(this.chunks());
       this.#parent = undefined;
-      lineageOfBatch.set(this.#last, this.#lineage);
+      this.#isCombined = true;
+      lineageOfBatch.set(this.#tail, this.#lineage);
+      // A slice would show the dictionary values of later rows, which may not even be committed.
+      if (first.#isCombined && !hasDictionaries(this.schema))
+        [first.#tail, first.#prefixes] = [this, undefined];
     }
     return this.#last;
   }
@@ -130,6 +166,7 @@ export class ChunkedValue {
     const chunks = this.chunks();
     if (chunks.every(({ numRows }, i) => numRows === rows || (numRows < rows && i === chunks.length - 1)))
       return;
+    const tail = this.#tail;
     let combined: ChunkedValue | undefined;
     let ranges: RowRange[] = [];
     let done = 0;
@@ -144,10 +181,10 @@ export class ChunkedValue {
         ranges = [];
         yield;
         // Another caller has combined them meanwhile.
-        if (this.#last !== chunks.at(-1)) return;
+        if (this.#tail !== tail) return;
       }
     }
-    [this.#parent, this.#last] = [combined!.#parent, combined!.#last];
+    [this.#parent, this.#tail, this.#isCombined] = [combined!.#parent, combined!.#tail, false];
   }
 
   /** All rows as a table over the chunks, without a copy. */

@@ -32,6 +32,8 @@ export interface Define {
   readonly indexes: readonly IndexDefinition[];
   /** Whether names that were dropped or renamed are added again, as an explicit SQL statement does. */
   readonly reusesNames?: boolean | undefined;
+  /** Whether a write through a row type has made it. Only the writing transaction knows that (RW-23). */
+  readonly isImplicit?: boolean | undefined;
   /**
    * Whether existing columns take the declared nullability, and a unique index is refused instead of skipped
    * (TB-14). Log entries of earlier releases lack it, and so keep their outcomes.

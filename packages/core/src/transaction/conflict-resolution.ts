@@ -6,7 +6,6 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
-import { sameSchema } from "../arrow/same-schema.ts";
 import { checkUniqueKeys } from "../engine/batch-rows.ts";
 import { replaceRows } from "../engine/draft.ts";
 import { Table } from "../engine/table.ts";
@@ -16,9 +15,9 @@ import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Resolution, WriteOperation } from "../isolation/write-set.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { encodeDefinition } from "../table/definition.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
+import { isDefinedAlike, keepsMeaning } from "./redefinition.ts";
 import { type ConflictResolver, callResolver, type WriteConflict } from "./resolver.ts";
 import { resolveRow } from "./transaction-state.ts";
 
@@ -38,6 +37,7 @@ export function resolveConflict(
   // `WriteValidation` has refused an observed write, since no resolver function may see one either.
   const decision = decideConflict(onConflict, operation.kind, false);
   if (decision === "abort" || decision === "drop") return { kind: decision };
+  if (!keepsMeaning(entry, committed)) return { kind: "abort" };
   if (decision === "write" || operation.kind !== "put") return write(operation);
   const rows = batchOfValue(operation.value, NEWEST);
   const keyColumn = keyColumnFor(policy, committed, rows);
@@ -66,12 +66,6 @@ export function keepDefinitions(entries: readonly Entry[]): void {
     if (definitionOf(base) !== undefined) entry.result = replaceRows(base, result, key);
     else if (definitionOf(result) !== undefined) entry.result = batchOfValue(result, NEWEST);
   }
-}
-
-function isDefinedAlike(a: Value | undefined, b: Value | undefined): boolean {
-  const [first, second] = [definitionOf(a), definitionOf(b)];
-  if (first === undefined || second === undefined) return first === second;
-  return encodeDefinition(first) === encodeDefinition(second) && sameSchema(a!.schema, b!.schema);
 }
 
 /**

@@ -64,7 +64,9 @@ function readVersion(state: TransactionState, key: string, isLookup: boolean): V
 /** Whether a key exists. Changes of rows cannot remove a table, so they are not read. */
 export function exists(state: TransactionState, scope: number, key: string): boolean {
   const kind = state.entry(key)?.operation.kind;
-  const isCommitted = kind === undefined || (kind === "rows" && state.visible(key)?.value !== undefined);
+  const keepsValue = kind === "rows" || kind === "merge";
+  const isCommitted =
+    kind === undefined || kind === "ensure" || (keepsValue && state.visible(key)?.value !== undefined);
   if (isCommitted && state.active.isReadCommitted && noteDefinitionRead(state, key)) {
     state.host.manager.reads.noteReadTime(state.active, key, true);
     return true;

@@ -1,7 +1,7 @@
 /** The types of `tx.table`, of its indexes and of `tx.describeTable`, for every kind of store. */
 
 import type { DataType } from "apache-arrow";
-import type { BoundOf, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
+import type { BoundOf, IfUnknown, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
 import type { MaybePromise } from "./promise.ts";
 
 /** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
@@ -46,11 +46,11 @@ export interface Page<R> {
 /** The rows of a table in the order of one index. */
 export interface IndexContext<R extends object, V extends IndexValues = Unchecked> {
   /** Returns the first row with this value. For an index on several columns, pass an array of values. */
-  get(value: V["value"]): MaybePromise<R | undefined>;
-  page(options?: PageOptions<BoundOf<V>>): MaybePromise<Page<R>>;
-  count(range?: RangeOptions<BoundOf<V>>): MaybePromise<number>;
+  get<T = never>(value: V["value"] | IfUnknown<T>): MaybePromise<R | undefined>;
+  page<T = never>(options?: PageOptions<BoundOf<V, T>>): MaybePromise<Page<R>>;
+  count<T = never>(range?: RangeOptions<BoundOf<V, T>>): MaybePromise<number>;
   /** Deletes the rows in the range, and returns how many were deleted. */
-  delete(range: RangeOptions<BoundOf<V>>): MaybePromise<number>;
+  delete<T = never>(range: RangeOptions<BoundOf<V, T>>): MaybePromise<number>;
 }
 
 /**
@@ -77,11 +77,11 @@ export interface RowTableContext<
   /** Deletes the row with this key, if it exists. */
   delete(key: Key): MaybePromise<void>;
   /** Returns rows in primary key order. */
-  page(options?: PageOptions<BoundOf<X["key"]>>): MaybePromise<Page<R>>;
+  page<T = never>(options?: PageOptions<BoundOf<X["key"], T>>): MaybePromise<Page<R>>;
   /** Counts the rows in a key range. Default: all rows. */
-  count(range?: RangeOptions<BoundOf<X["key"]>>): MaybePromise<number>;
+  count<T = never>(range?: RangeOptions<BoundOf<X["key"], T>>): MaybePromise<number>;
   /** Deletes the rows in a key range, and returns how many were deleted. */
-  deleteRange(range: RangeOptions<BoundOf<X["key"]>>): MaybePromise<number>;
+  deleteRange<T = never>(range: RangeOptions<BoundOf<X["key"], T>>): MaybePromise<number>;
   /** Returns a handle for a secondary index of the table. */
   by<N extends I>(index: N): IndexContext<R, X["indexes"][N]>;
 }

@@ -7,6 +7,7 @@
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
 import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
+import { Claimant, type ClaimScope, type Claims, CONFLICTS_BEFORE_CLAIM } from "./claims.ts";
 import { invalidOption, type TransactOptions } from "./options.ts";
 import { RETRY, type ScopedState } from "./transaction-state.ts";
 
@@ -46,6 +47,23 @@ export interface TransactHost<S extends ScopedState, T, O extends TransactOption
   /** Milliseconds to wait before the retry with this number, counted from 1. */
   pauseBefore(retry: number): number;
   noteRetry(): void;
+  /** Only an embedded store has these. Shards keep the claims of a cluster. @internal */
+  readonly contention?: Contention<S>;
+  /**
+   * Called before `transact` fails. An error can reveal a commit as a read does, so it waits until a crash
+   * cannot undo that (IS-12). A host whose commits are durable before they are visible omits this method.
+   *
+   * @internal
+   */
+  whenAllDurable?(): Promise<void> | undefined;
+}
+
+/** @internal */
+export interface Contention<S> {
+  readonly claims: Claims;
+  writesOf(state: S): Iterable<ClaimScope>;
+  /** What a conflict is about. Undefined if a claim would not help. */
+  scopeOf(conflict: unknown): ClaimScope | undefined;
 }
 
 /** What has already happened in the first attempt. */
@@ -141,7 +159,8 @@ function commitAtOnce<S extends ScopedState, T, O extends TransactOptions, R>(
   begun: S,
   result: R,
 ): R | Promise<R> {
-  if (!begun.isReadyToCommit) return runAttempts(host, body, options, { begun, ended: { result } });
+  if (!begun.isReadyToCommit || host.contention?.claims.size)
+    return runAttempts(host, body, options, { begun, ended: { result } });
   let committing: unknown;
   try {
     committing = host.commit(begun, undefined);
@@ -189,41 +208,68 @@ export async function runAttempts<S extends ScopedState, T, O extends TransactOp
   observer?: AttemptObserver<S>,
 ): Promise<R> {
   const maxRetries = options.maxRetries ?? host.maxRetries;
+  // A commit that has waited for a claim usually conflicts, so a call with few retries takes no part.
+  const contention = maxRetries > CONFLICTS_BEFORE_CLAIM && !observer ? host.contention : undefined;
+  const claimant = contention && new Claimant(contention.claims, host.runtime);
   let attempt = first;
   let hasWaited = false;
-  for (let retries = 0; ; attempt = {}) {
-    if (abort?.error !== undefined) throw abort.error;
-    observer?.beforeBegin();
-    const begun = attempt.begun ?? host.begin(options, hasWaited || observer !== undefined, abort);
-    const state = isPromise(begun) ? await begun : begun;
-    const { ended, refusal } = attempt;
-    const running = ended ? outcomeAfter(state, ended) : runBody(state, host.handleOf(state), body, abort);
-    const outcome = isPromise(running) ? await running : running;
-    if (abort?.error !== undefined && outcome.kind !== "failed") {
-      state.rollback(abort.error);
-      throw abort.error;
+  let state: S | undefined;
+  try {
+    for (let retries = 0; ; attempt = {}) {
+      if (abort?.error !== undefined) throw abort.error;
+      observer?.beforeBegin();
+      claimant?.beforeBegin();
+      const begun = attempt.begun ?? host.begin(options, hasWaited || observer !== undefined, abort);
+      state = isPromise(begun) ? await begun : begun;
+      const { ended, refusal } = attempt;
+      const running = ended ? outcomeAfter(state, ended) : runBody(state, host.handleOf(state), body, abort);
+      const outcome = isPromise(running) ? await running : running;
+      if (abort?.error !== undefined && outcome.kind !== "failed") {
+        state.rollback(abort.error);
+        throw abort.error;
+      }
+      if (outcome.kind === "waits") {
+        // A worker that others have beaten to their jobs is not starving: there is nothing left to do.
+        hasWaited = true;
+        retries = 0;
+        claimant?.release();
+        await host.waitForChange(state, abort);
+        continue;
+      }
+      let lost: ClaimScope | undefined;
+      try {
+        if (outcome.kind === "failed") throw await failureOf(host, state, outcome.error, abort);
+        if (refusal !== undefined) throw refusal.error;
+        const delayed = claimant?.beforeCommit(contention!.writesOf(state));
+        if (delayed !== undefined) await orAbort(delayed, abort);
+        observer?.beforeCommit(state);
+        const committing = host.commit(state, abort);
+        claimant?.release();
+        if (isPromise(committing)) await committing;
+        return outcome.result;
+      } catch (error) {
+        // The transaction is still open if a nested one continues after the body has returned.
+        state.rollback(undefined);
+        if (!host.isConflict(error)) throw error;
+        if (++retries > maxRetries) throw exhausted(host.toConflict(error), retries);
+        host.noteRetry();
+        claimant?.afterAttempt();
+        if (retries >= CONFLICTS_BEFORE_CLAIM) lost = contention?.scopeOf(error);
+      }
+      await pause(host.runtime, host.pauseBefore(retries), abort);
+      const queued = lost && claimant!.claim(lost);
+      if (queued !== undefined) await orAbort(queued, abort);
     }
-    if (outcome.kind === "waits") {
-      hasWaited = true;
-      await host.waitForChange(state, abort);
-      continue;
-    }
-    try {
-      if (outcome.kind === "failed") throw await failureOf(host, state, outcome.error, abort);
-      if (refusal !== undefined) throw refusal.error;
-      observer?.beforeCommit(state);
-      const committing = host.commit(state, abort);
-      if (isPromise(committing)) await committing;
-      return outcome.result;
-    } catch (error) {
-      // The transaction is still open if a nested one continues after the body has returned.
-      state.rollback(undefined);
-      if (!host.isConflict(error)) throw error;
-      if (++retries > maxRetries) throw exhausted(host.toConflict(error), retries);
-      host.noteRetry();
-    }
-    await pause(host.runtime, host.pauseBefore(retries), abort);
+  } catch (error) {
+    claimant?.release();
+    const pending = state === undefined || state.status === "committed" ? undefined : host.whenAllDurable?.();
+    if (pending !== undefined) await orAbort(pending, abort);
+    throw error;
   }
+}
+
+function orAbort<T>(promise: PromiseLike<T>, abort: AbortScope | undefined): PromiseLike<T> {
+  return abort === undefined ? promise : abort.race(promise);
 }
 
 /** The error of the body, or a conflict if the body has read stale data. */
@@ -236,7 +282,7 @@ async function failureOf<S extends ScopedState, T, O extends TransactOptions>(
   if (host.confirmFailure === undefined || host.isConflict(error)) return error;
   const confirming = host.confirmFailure(state);
   try {
-    await (abort === undefined ? confirming : abort.race(confirming));
+    await orAbort(confirming, abort);
     return error;
   } catch (conflict) {
     return conflict;
@@ -254,7 +300,7 @@ export async function pause(
     cancel = runtime.schedule(milliseconds, resolve);
   });
   try {
-    await (abort === undefined ? elapsed : abort.race(elapsed));
+    await orAbort(elapsed, abort);
   } finally {
     cancel();
   }
@@ -321,9 +367,9 @@ async function awaitBody<R>(
     }
   });
   try {
-    const result = await (abort === undefined ? running : abort.race(running));
+    const result = await orAbort(running, abort);
     const finishing = withOperations(state, result);
-    if (finishing !== undefined) await (abort === undefined ? finishing : abort.race(finishing));
+    if (finishing !== undefined) await orAbort(finishing, abort);
     return succeeded(state, result);
   } catch (error) {
     return failed(state, failure === undefined ? error : failure.error);

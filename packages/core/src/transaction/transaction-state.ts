@@ -30,6 +30,7 @@ import { type RowCheck, type WriteResult, WriteSet } from "../isolation/write-se
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { OperationQueue } from "./operation-queue.ts";
 import type { MaybePromise } from "./promise.ts";
+import { rowsKeepMeaning } from "./redefinition.ts";
 import type { RowReadTimes } from "./row-read-times.ts";
 
 export type TransactionStatus = "open" | "committing" | "committed" | "rolled back";
@@ -411,6 +412,8 @@ export interface TransactionHost extends ScopedHost {
    * Returns a promise only if the commit has to wait for the storage.
    */
   commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp>;
+  /** Undefined if all commits are durable already. */
+  whenAllDurable(): Promise<void> | undefined;
   noteAge(transaction: ActiveTransaction<Value>): void;
   rolledBack(): void;
 }
@@ -514,6 +517,8 @@ export class BufferedRows extends RowBuffer {
         throw writeConflict(this.table.name, isReplaced ? undefined : key!);
       hasReplaced ||= !row.isIgnored;
     }
+    if (hasReplaced && base !== this.table && !rowsKeepMeaning(this, base))
+      throw writeConflict(this.table.name);
     if (hasReplaced) return "replaced";
     return this.hasIgnored && rows.every(({ isIgnored }) => isIgnored) ? "all ignored" : "none";
   }

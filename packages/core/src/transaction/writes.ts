@@ -161,8 +161,20 @@ function setEntry(
     if (former !== undefined && replacesValue(former)) entry.inheritsFrom = former.inheritsFrom;
     else entry.inheritsFrom = state.host.hasDefinitions ? state.visible(entry.key)?.value : undefined;
   }
+  if (former !== undefined)
+    entry.discarded = former.discarded ?? (isContinued ? undefined : basisOf(state, former));
   if (entry.operation.kind !== "rows") state.hasWholeWrites = true;
   state.writes.set(entry, isContinued);
+}
+
+/** What has accepted a write that is now discarded (RW-23). */
+function basisOf(state: TransactionState, former: Entry): Entry["discarded"] {
+  const { kind } = former.operation;
+  if (state.active.level !== "serializable" || stepsOf(former)?.isDefinitionOnly === true) return undefined;
+  // After a deletion, writes do not depend on the committed value.
+  if (kind === "ensure" || kind === "delete" || (kind === "put" && former.inheritsFrom === null))
+    return undefined;
+  return { seen: state.visible(former.key)?.value, usedColumns: kind !== "put" };
 }
 
 /**

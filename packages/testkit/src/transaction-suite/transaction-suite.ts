@@ -24,6 +24,7 @@ import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
 import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
+import { REPLACE_CASES } from "./tables/replace-cases.ts";
 import { UNREAD_TABLE_CASES } from "./tables/unread-table-cases.ts";
 
 export type { SuiteStore, SuiteStores };
@@ -49,6 +50,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...MIXED_WRITE_CASES,
     ...DEFINITION_CASES,
     ...REDEFINITION_CASES,
+    ...REPLACE_CASES,
     ...CONCURRENT_DEFINITION_CASES,
     ...CONSTRAINT_CASES,
     ...UNREAD_TABLE_CASES,

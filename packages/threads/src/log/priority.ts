@@ -19,6 +19,8 @@ export class Priority {
   /** The duration of the lost attempts, and the start of the current one. The first two are not timed. */
   #lostMs = 0;
   #start = 0;
+  /** How many transactions of this thread hold the priority for a whole attempt. */
+  #attempts = 0;
 
   constructor(control: Int32Array<SharedArrayBuffer>) {
     this.#control = control;
@@ -40,15 +42,26 @@ export class Priority {
     if (++this.#losses >= LOSSES_MIN) {
       const attemptMs = performance.now() - this.#start;
       this.#lostMs += attemptMs;
-      if (this.#lostMs > LOST_MS_MIN) this.#take(attemptMs);
+      if (this.#lostMs > LOST_MS_MIN) this.#take(DURATION_MIN_MS + 4 * attemptMs);
     }
     this.giveWay();
     if (this.#losses >= LOSSES_MIN - 1) this.#start = performance.now();
   }
 
-  #take(attemptMs: number): void {
+  /** Takes the priority for an attempt of a transaction that keeps losing (IS-15). The result releases it. */
+  pause(milliseconds: number): () => void {
+    this.giveWay();
+    this.#take(milliseconds);
+    this.#attempts++;
+    return () => {
+      this.#attempts--;
+      this.release();
+    };
+  }
+
+  #take(milliseconds: number): void {
     // `| 1` truncates to 32 bits and avoids 0, which means that no writer has the priority.
-    const expiry = (now() + Math.min(DURATION_MAX_MS, DURATION_MIN_MS + 4 * attemptMs)) | 1;
+    const expiry = (now() + Math.min(DURATION_MAX_MS, milliseconds)) | 1;
     const before = Atomics.compareExchange(this.#control, Control.priority, this.#held, expiry);
     this.#held = before === this.#held ? expiry : 0;
   }
@@ -56,7 +69,7 @@ export class Priority {
   /** Called after the last attempt. */
   release(): void {
     this.#losses = this.#lostMs = 0;
-    if (this.#held === 0) return;
+    if (this.#held === 0 || this.#attempts > 0) return;
     Atomics.compareExchange(this.#control, Control.priority, this.#held, 0);
     Atomics.notify(this.#control, Control.priority);
     this.#held = 0;

@@ -5,6 +5,7 @@
 import { isMainThread } from "node:worker_threads";
 import type { CommitTimestamp, KhonsuError, OpenOptions, Stats, Watch, WatchOptions } from "@khonsu/core";
 import {
+  type AbortScope,
   type Entry,
   effectsOf,
   type LoadedStore,
@@ -51,6 +52,7 @@ export class ThreadReplica extends ReplicaHost {
     this.#remote = storage instanceof RemoteStorage ? storage : undefined;
     this.#isOpener = membership.member === OPENER;
     this.#priority = new Priority(membership.memory.control);
+    this.contention.claims.otherThreads = this.#priority;
     const ownsStorage = this.#isOpener && storage !== undefined;
     this.#wakeups = new Wakeups(membership.memory, {
       isListening: () => ownsStorage || this.#isWaiting(),
@@ -105,9 +107,9 @@ export class ThreadReplica extends ReplicaHost {
   }
 
   /** Under read committed the log is replayed before the commit starts, which would leave it open. */
-  override commit(state: TransactionState): CommitTimestamp | Promise<CommitTimestamp> {
+  override commit(state: TransactionState, abort?: AbortScope): CommitTimestamp | Promise<CommitTimestamp> {
     try {
-      return super.commit(state);
+      return super.commit(state, abort);
     } catch (error) {
       if (this.whenReady(error) !== undefined) state.rollback(undefined);
       throw error;

@@ -18,6 +18,7 @@ import {
   type IndexQuery,
   type IndexRange,
   rangeRead,
+  type SomeRowType,
   type TableAccess,
   type TableMetadata,
   type TableSource,
@@ -112,6 +113,12 @@ export class ShardTable implements TableAccess {
 
   /** A shard treats each read of rows as a read of the definition. */
   noteRead(): void {}
+
+  /** A shard does not know that the row type would declare a table, so that decision counts as a read. */
+  noteRowType({ isDeclaring }: SomeRowType): void {
+    const state = this.#state;
+    if (isDeclaring && state.isolation === "serializable") state.tables.noteDefinitionRead(this.#name);
+  }
 
   /** The callers record it, since opening the table can be refused too. */
   noteRefusal(error: unknown): unknown {

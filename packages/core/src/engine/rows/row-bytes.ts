@@ -5,6 +5,12 @@ import type { RowStore } from "./row-store.ts";
 
 const SAMPLED_ROWS = 32;
 
+/** By the median, since one huge row in the sample would make a mean far too high. */
+export function estimatedBytes(rows: RowStore): number {
+  const sample = sampledRowBytes(rows).sort((a, b) => a - b);
+  return (sample[(sample.length - 1) >> 1] ?? 0) * rows.numRows;
+}
+
 /** The bytes of each of a few rows. */
 export function sampledRowBytes(rows: RowStore): number[] {
   const numbers = rows.chunkNumbers();

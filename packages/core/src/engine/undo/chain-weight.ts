@@ -2,7 +2,7 @@
  * Weighs the changes that a reader of an old state keeps in memory, against the table itself. Once they weigh
  * more, a copy of the table costs less (RW-16).
  */
-import { sampledRowBytes } from "../rows/row-bytes.ts";
+import { estimatedBytes } from "../rows/row-bytes.ts";
 import type { RowStore } from "../rows/row-store.ts";
 
 /** A chain is not cut before it has this many rows and commits. */
@@ -24,7 +24,7 @@ export class ChainWeight {
     const excess = this.#weight - WEIGHT_MIN - rows.numRows;
     if (excess < 0) return false;
     // The bytes count too, because later writes copy the columns that a copy of the table shares.
-    this.#ofTableBytes ??= weightOfBytes(rows);
+    this.#ofTableBytes ??= estimatedBytes(rows) / BYTES_PER_WEIGHT;
     return excess >= this.#ofTableBytes;
   }
 
@@ -32,10 +32,4 @@ export class ChainWeight {
     this.#weight = 0;
     this.#ofTableBytes = undefined;
   }
-}
-
-/** By the median, since one huge row in the sample would make a mean far too high. */
-function weightOfBytes(rows: RowStore): number {
-  const sample = sampledRowBytes(rows).sort((a, b) => a - b);
-  return ((sample[(sample.length - 1) >> 1] ?? 0) * rows.numRows) / BYTES_PER_WEIGHT;
 }

@@ -190,6 +190,7 @@ export class HistorySegment implements OldCells {
   #hasNewOrder: boolean;
   #slots: number[] | Float64Array = spareSlots.pop() ?? BLANK_SLOTS.slice();
   #end = FIRST_ENTRY;
+  #takenBytes = 0;
   #others: (Cell | Data)[] | undefined = undefined;
 
   constructor(
@@ -211,6 +212,13 @@ export class HistorySegment implements OldCells {
   /** The table keeps its last segment while it is idle, and each view decodes it. So it must not be large. */
   get isLarge(): boolean {
     return this.size > KEPT_SIZE_MAX || this.#end > BLANK_SLOTS.length;
+  }
+
+  /** The bytes of the old cells that were added since the last call. */
+  takeBytes(): number {
+    const bytes = this.size + 8 * (this.#end - FIRST_ENTRY) - this.#takenBytes;
+    this.#takenBytes += bytes;
+    return bytes;
   }
 
   /** The cells of a row must follow each other. */
@@ -358,7 +366,7 @@ export class HistorySegment implements OldCells {
     this.#addedFrom = slots[last + 2]! | 0;
     this.#hasNewOrder = false;
     this.next = this.#others = undefined;
-    this.commits = this.size = 0;
+    this.commits = this.size = this.#takenBytes = 0;
     this.#end = FIRST_ENTRY;
   }
 
