@@ -7,6 +7,7 @@ const loaders: Readonly<Record<string, () => Promise<Target<unknown>>>> = {
   cluster: async () => erase((await import("./cluster/target.ts")).clusterTarget),
   core: async () => erase((await import("./core/target.ts")).coreTarget),
   paxos: async () => erase((await import("./paxos/target.ts")).paxosTarget),
+  workers: async () => erase((await import("./core/workers.ts")).workersTarget),
 };
 
 export const targetNames: readonly string[] = Object.keys(loaders);

@@ -2,10 +2,10 @@
 // histories are checked from outside. After the run the disk is opened again: it must contain every
 // acknowledged commit, and no partial commit.
 
-import { Khonsu, type Runtime } from "@khonsu/core";
+import { Khonsu } from "@khonsu/core";
 import { checkTransactions, type Model } from "../../checkers/index.ts";
 import type { Operation } from "../../history/index.ts";
-import { asFailure, ensure, SimulationFailure } from "../failure.ts";
+import { asFailure, ensure, type SimulationFailure } from "../failure.ts";
 import { Prng } from "../prng.ts";
 import { Scheduler } from "../scheduler.ts";
 import type { RunObservation, RunResult, Target } from "../target.ts";
@@ -14,6 +14,7 @@ import { execute, observed } from "./execute.ts";
 import { type CorePart, type CorePlan, PROFILES, type ProfileName, planCore } from "./plan.ts";
 import { executeRowStep, observedRow } from "./row-steps.ts";
 import { SlowDisk } from "./slow-disk.ts";
+import { isStop, runClients, runtimeOf } from "./store-run.ts";
 
 /**
  * In a store within one process, commits follow the order of their acknowledgements. So it is strict as well.
@@ -28,7 +29,6 @@ const MODELS: Readonly<Record<ProfileName, Model>> = {
 };
 
 const STEP_US = 40;
-const LIMIT_US = 600_000_000;
 
 export const coreTarget: Target<CorePart, CorePlan> = {
   name: "core",
@@ -92,18 +92,7 @@ async function simulate(plan: CorePlan, world: World): Promise<void> {
     }
   };
   const clients = Array.from({ length: plan.options.processes }, (_, process) => client(process));
-  let ended: { readonly error?: unknown } | undefined;
-  Promise.all(clients).then(
-    () => {
-      ended = {};
-    },
-    (error) => {
-      ended = { error };
-    },
-  );
-  await scheduler.runUntilAsync(LIMIT_US, () => ended !== undefined);
-  if (ended === undefined) throw new SimulationFailure("liveness", "clients-end", "A client waits for ever");
-  if (ended.error !== undefined) throw ended.error;
+  await runClients(scheduler, clients);
   const { openTransactions, trackedRanges, versions, keys } = db.stats();
   ensure(openTransactions === 0, "left-open", () => `${openTransactions} transactions are open`);
   ensure(
@@ -148,21 +137,4 @@ async function checkDisk(plan: CorePlan, disk: SlowDisk, history: readonly Opera
       () => `${JSON.stringify(ops)} failed and is there`,
     );
   }
-}
-
-function runtimeOf(scheduler: Scheduler, random: Prng): Runtime {
-  const draws = random.split("runtime");
-  return {
-    now: () => scheduler.nowUs / 1000,
-    random: () => draws.fraction(),
-    schedule: (milliseconds, action) => {
-      const timer = scheduler.after(milliseconds * 1000, action);
-      return () => timer.cancel();
-    },
-  };
-}
-
-/** Whether the store stopped during the transaction. Then nothing of it was committed. */
-function isStop(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "KHONSU_STORAGE_FAILED";
 }
