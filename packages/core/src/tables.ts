@@ -12,6 +12,7 @@ export {
   type BatchAccess,
   BatchTable,
   batchTableOf,
+  eachKey,
   keyIndexOf,
   LOOKUPS_MAX,
   writeRows,

@@ -2,6 +2,7 @@
 import { rowsOf } from "@khonsu/files/values";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
+import { OpenTable } from "../../core/src/row-api/open-table.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { db, session, run } = await fixture();
@@ -258,4 +259,29 @@ test.each([
     await run(`update equal set v = '${after}'::${type} where id < ${n}`);
     expect(await changed()).toEqual([{ n }]);
   }
+});
+
+test("a change of many rows lets other work run between its steps, unless a program shares its transaction", async () => {
+  await run("create or replace table many (id int primary key, n int)");
+  await run("insert into many select range, range from range(40000)");
+  const write = OpenTable.prototype.write;
+  const writesPerTurn = new Map<number, number>();
+  let [turn, isRunning] = [0, true];
+  const tick = () => isRunning && setImmediate(() => ++turn && tick());
+  OpenTable.prototype.write = function (...given) {
+    writesPerTurn.set(turn, (writesPerTurn.get(turn) ?? 0) + 1);
+    return write.apply(this, given);
+  };
+  try {
+    tick();
+    expect(await run("delete from many where n % 2 = 1")).toBe(20_000);
+    expect(Math.max(...writesPerTurn.values())).toBeLessThan(10_000);
+    writesPerTurn.clear();
+    await db.transact((tx) => run("delete from many where n > 0", undefined, { tx }));
+    expect([...writesPerTurn.values()]).toEqual([19_999]);
+  } finally {
+    isRunning = false;
+    OpenTable.prototype.write = write;
+  }
+  expect(await run("from many")).toEqual([{ id: 0, n: 0 }]);
 });

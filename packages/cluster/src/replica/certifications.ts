@@ -56,7 +56,7 @@ const JOINED_MS = 5000;
 interface PendingCertification {
   /** Undefined once it has ended. */
   request: ShardTransaction | undefined;
-  /** Infinity while it waits for memory, so that no repeated request overtakes it. */
+  /** Infinity while it waits for memory or its result, so that no repeated request overtakes it. */
   since: number;
   /** Undefined before the request is proposed, and once it has ended. */
   status: Promise<ShardStatus> | undefined;
@@ -127,16 +127,31 @@ export class Certifications {
     const { consensus, log, memory, runtime } = this.#options;
     const estimate = memory && estimateMemory(request.request, request.kind === "prepare", log);
     const isNew = () => log.machine.statusOf(request.id).kind === "unknown";
-    if (estimate === undefined || !isNew()) return this.#build(request);
+    if (estimate === undefined || !isNew()) return this.#compute(request, entry);
     // A follower does not know the leader's reservations, and gets the requests that wait there for long.
     if (!consensus.status().isLeader) return Promise.reject(new Error("Another replica leads the shard"));
     const refusal = { kind: "unmergeable", key: estimate.key, code: "KHONSU_STORAGE_FULL" } as const;
     const propose = () => {
       entry.since = runtime.now();
-      return this.#build(request);
+      return this.#compute(request, entry);
     };
     entry.since = Number.POSITIVE_INFINITY;
     return memory!.spend(estimate, propose, () => (isNew() ? refused(refusal) : undefined));
+  }
+
+  /** TB-17: a large change of rows is admitted once this replica has computed its result. */
+  #compute(request: Certification, entry: PendingCertification): Promise<unknown> {
+    const { consensus, log, runtime } = this.#options;
+    const { earlyResults, machine } = log;
+    if (request.kind !== "commit" || earlyResults?.suits(request.request) !== true)
+      return this.#build(request);
+    if (!consensus.status().isLeader || machine.statusOf(request.id).kind !== "unknown")
+      return this.#build(request);
+    entry.since = Number.POSITIVE_INFINITY;
+    return earlyResults.before(request, () => {
+      entry.since = runtime.now();
+      return this.#admit(request);
+    });
   }
 
   /** TB-15: the transaction is admitted once this replica has built its indexes. */

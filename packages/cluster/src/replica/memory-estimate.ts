@@ -50,6 +50,8 @@ const NULL_ROWS_MIN = 4096;
 /** The nulls that complete rows are made, gathered and encoded. */
 const NULL_COPIES = 3;
 const KEYS_AT_ONCE = 4096;
+/** Finding this many rows takes about 10 ms. */
+const LOOKUPS_MAX = 100_000;
 /** Less is never refused, so that a full node can still delete rows. */
 export const ESTIMATED_BYTES_MIN = 2 ** 22;
 
@@ -131,7 +133,10 @@ function estimateWrite(
   const isSliced = mayIgnore && batches.some(({ schema }) => hasDictionaries(schema));
   const sliceBytes = isSliced ? SLICE_BYTES + columns * SLICED_CELL_BYTES : 0;
   const rowBytes = ROW_BYTES + columns * CELL_BYTES + locks * LOCK_BYTES + sliceBytes;
-  const oldCellBytes = Math.max(oldBytes, replacedBytes(base, operation, payloads));
+  // Such a deletion goes into a copy, which keeps no old cells. Finding them would block the node.
+  const isOnCopy =
+    isDeletion && operation.steps.length === 1 && rows > LOOKUPS_MAX && isBulk(rows, tableRows);
+  const oldCellBytes = Math.max(oldBytes, isOnCopy ? 0 : replacedBytes(base, operation, payloads));
   return { heapBytes: bytes + rows * rowBytes + oldCellBytes, bufferBytes };
 }
 

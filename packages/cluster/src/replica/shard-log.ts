@@ -21,6 +21,7 @@ import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { EarlyResults } from "./early-results.ts";
 import { IndexBuilds } from "./index-builds.ts";
 import { KeyIndexes } from "./key-indexes.ts";
 import { LoadSampler } from "./load-sampler.ts";
@@ -42,9 +43,10 @@ export interface AppliedEntry extends Applied {
 export class ShardLog implements LogApplication {
   readonly shard: number;
   readonly loadSampler = new LoadSampler();
-  /** These two are undefined if nothing is done in slices. */
+  /** These three are undefined if nothing is done in slices. */
   readonly builds: IndexBuilds | undefined;
   readonly keyIndexes: KeyIndexes | undefined;
+  readonly earlyResults: EarlyResults | undefined;
   readonly #onTimestamp: (timestamp: CommitTimestamp) => void;
   readonly #onLayout: (layout: KeyLayout) => void;
   readonly #runtime: Runtime | undefined;
@@ -82,6 +84,7 @@ export class ShardLog implements LogApplication {
     this.#runtime = runtime;
     this.builds = runtime && new IndexBuilds(runtime);
     this.keyIndexes = runtime && new KeyIndexes(runtime);
+    this.earlyResults = runtime && new EarlyResults(runtime, () => this.#machine);
     this.shard = shard;
     this.#onLayout = onLayout;
     this.#onTimestamp = onTimestamp;
@@ -117,7 +120,7 @@ export class ShardLog implements LogApplication {
 
   prepare(command: Uint8Array): Promise<void> | undefined {
     if (this.#runtime === undefined) return undefined;
-    this.#next = decodeCommand(command);
+    this.#next = this.earlyResults!.commandOf(command) ?? decodeCommand(command);
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
     const writes = "request" in this.#next ? this.#next.request.writes : undefined;
@@ -143,9 +146,9 @@ export class ShardLog implements LogApplication {
     }
   }
 
-  /** Whether later entries are waiting for an expensive one. */
+  /** Whether an expensive entry is being computed, which delays its transaction and possibly others. */
   get isPreparing(): boolean {
-    return this.#isPreparing;
+    return this.#isPreparing || this.earlyResults?.isComputing === true;
   }
 
   /** The number of expensive entries so far. */

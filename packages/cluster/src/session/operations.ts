@@ -1,9 +1,25 @@
 /** Write intents as a shard receives them. */
 
 import type { ConflictResolution } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { AddedRows, PendingRow } from "@khonsu/core/internal";
-import { batchOfProjected, ClientRows, emptyBatchOf, encodeTableChange, RowList } from "@khonsu/core/tables";
-import { checkRows, decodeBatches, encodeBatches, type StoredValue, toBatch } from "@khonsu/core/values";
+import {
+  batchOfProjected,
+  ClientRows,
+  emptyBatchOf,
+  encodeTableChange,
+  RowList,
+  type Steps,
+} from "@khonsu/core/tables";
+import {
+  checkRows,
+  concatWidening,
+  decodeBatches,
+  encodeBatches,
+  hasDictionaries,
+  type StoredValue,
+  toBatch,
+} from "@khonsu/core/values";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
 import type {
   Baseline,
@@ -17,6 +33,8 @@ import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
 /** Each run may cost an Arrow stream. More are grouped, which changes the order of new rows. */
 const RUNS_MAX = 64;
+/** Encoding this many rows takes a few milliseconds. */
+export const STEP_ROWS = 16_384;
 
 export function toPut(value: StoredValue | undefined): KeyOperation {
   if (value === undefined) return { kind: "delete" };
@@ -30,13 +48,14 @@ export function toPut(value: StoredValue | undefined): KeyOperation {
  * A write whose rows conflict separately. Rows that conflict in the same way share one step.
  *
  * @param baseline that of rows which have none of their own
- * @param version the feature version of the shard
+ * @param encoded the result of `encodingGroups`
  */
 export function toRowsOperation(
   { isReadBack, policy }: WriteIntent,
   step: AddedRows | ClientRows,
   baseline: Baseline,
   features: ShardFeatures,
+  encoded?: readonly EncodedGroup[],
 ): RowsOperation {
   if (!(step instanceof ClientRows)) {
     const onConflict = namedResolution(policy.onConflict);
@@ -44,15 +63,12 @@ export function toRowsOperation(
     return { kind: "rows", keyColumn: step.keyColumn!, steps, isDefaultKey: step.isDefaultKey || undefined };
   }
   const supportsTables = features.tables;
-  const steps = groupsOf(step).map((changes): RowsStep => {
+  const groups = encoded?.map(({ changes }) => changes) ?? groupsOf(step);
+  const steps = groups.map((changes, number): RowsStep => {
     const first = changes[0]!;
     // A step either puts rows or deletes them.
     const isDeletion = first.cells === undefined;
-    const projected = step.project(changes);
-    const record = features.records
-      ? RowList.encode(projected.schema, projected.rows, features.shortSchema)
-      : undefined;
-    const bytes = record ?? encode(batchOfProjected(projected));
+    const bytes = encoded?.[number]?.bytes ?? encodeGroup(step, changes, features);
     return {
       put: isDeletion ? undefined : bytes,
       deleted: isDeletion ? bytes : undefined,
@@ -64,6 +80,39 @@ export function toRowsOperation(
     };
   });
   return { kind: "rows", keyColumn: step.keyColumn, steps };
+}
+
+function encodeGroup(step: ClientRows, changes: readonly PendingRow[], features: ShardFeatures): Uint8Array {
+  const projected = step.project(changes);
+  const record = features.records
+    ? RowList.encode(projected.schema, projected.rows, features.shortSchema)
+    : undefined;
+  return record ?? encode(batchOfProjected(projected));
+}
+
+interface EncodedGroup {
+  readonly changes: PendingRow[];
+  readonly bytes: Uint8Array;
+}
+
+/** Encodes the rows for `toRowsOperation`, if there are more than `STEP_ROWS`. */
+export function* encodingGroups(step: ClientRows, features: ShardFeatures): Steps<EncodedGroup[]> {
+  const encoded: EncodedGroup[] = [];
+  for (const changes of groupsOf(step)) {
+    yield;
+    // The order of a dictionary would depend on the slices.
+    if (changes.length <= STEP_ROWS || hasDictionaries(step.project([changes[0]!]).schema)) {
+      encoded.push({ changes, bytes: encodeGroup(step, changes, features) });
+      continue;
+    }
+    const batches: RecordBatch[] = [];
+    for (let start = 0; start < changes.length; start += STEP_ROWS) {
+      batches.push(batchOfProjected(step.project(changes.slice(start, start + STEP_ROWS))));
+      yield;
+    }
+    encoded.push({ changes, bytes: encode(concatWidening(batches)) });
+  }
+  return encoded;
 }
 
 function groupsOf(buffer: ClientRows): PendingRow[][] {

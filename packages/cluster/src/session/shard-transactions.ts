@@ -1,7 +1,13 @@
 import type { MaybePromise } from "@khonsu/core";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { definitionOf, encodeDefinition, ownKeyOf, type TableMetadata } from "@khonsu/core/tables";
+import {
+  ClientRows,
+  definitionOf,
+  encodeDefinition,
+  ownKeyOf,
+  type TableMetadata,
+} from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
 import { MIXED_ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
@@ -11,8 +17,17 @@ import {
   type ShardTransaction,
   type Write,
 } from "../shard/transaction.ts";
+import { inSlices } from "../time/slices.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { deletesRows, namedResolution, toMerge, toPut, toRowsOperation } from "./operations.ts";
+import {
+  deletesRows,
+  encodingGroups,
+  namedResolution,
+  STEP_ROWS,
+  toMerge,
+  toPut,
+  toRowsOperation,
+} from "./operations.ts";
 import { reportedFeatures, versionOfShard } from "./reported-versions.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
@@ -175,8 +190,14 @@ function toMergeWrite(
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
-      const operation = toRowsOperation(given, sent as typeof step, baseline, features);
-      return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
+      const isLarge = sent instanceof ClientRows && sent.rows.length > STEP_ROWS;
+      return andThen(
+        isLarge ? inSlices(tx.host.runtime, encodingGroups(sent, features)) : undefined,
+        (encoded) => {
+          const operation = toRowsOperation(given, sent as typeof step, baseline, features, encoded);
+          return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
+        },
+      );
     });
   }
   // The policies of single rows resolve no conflict of an `ensure`, or of other rows.

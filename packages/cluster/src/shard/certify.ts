@@ -201,8 +201,10 @@ export function* precomputeWrites(
     if (decision === "drop" || (operation.kind === "rows" && !isLargeChange(write))) continue;
     const base = versions.newest(key)?.value;
     const steps = function* (): Steps<unknown> {
-      if (operation.kind !== "rows") return yield* written(write, decision, base, mode);
-      const changes = fittingChanges(base, write, operation, dropped, mode);
+      const early = precomputed(given, base, true);
+      if (operation.kind !== "rows") return early ?? (yield* written(write, decision, base, mode));
+      const changes =
+        (early as readonly RowsChange[] | undefined) ?? fittingChanges(base, write, operation, dropped, mode);
       yield;
       yield* precomputingRows(base, changes, key, isNext);
       return changes;

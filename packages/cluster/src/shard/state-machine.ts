@@ -43,9 +43,9 @@ import type { RowsChange } from "./rows-change.ts";
 import { SETTLED, ShardMigration, type ShardMigrationState } from "./shard-migration.ts";
 import { Fragments } from "./tables/fragments.ts";
 import { rebuildingIndexes } from "./tables/index-rebuild.ts";
-import { changesManyRows } from "./tables/precomputed.ts";
+import { changesManyRows, isLargeChange } from "./tables/precomputed.ts";
 import { precomputingRows } from "./tables/table-writes.ts";
-import { type Commitment, mergeCommitments, type ShardTransaction } from "./transaction.ts";
+import { type Commitment, mergeCommitments, type ShardTransaction, type Write } from "./transaction.ts";
 import { type UploadPiece, Uploads } from "./uploads/uploads.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { type RestoredVersion, Versions } from "./versions.ts";
@@ -306,6 +306,31 @@ export class ShardStateMachine {
     if (!isExpensive(request, versions) || this.statusOf(id).kind !== "unknown") return undefined;
     if (!this.migration.serves(request) || request.snapshot < versions.gcThreshold) return undefined;
     return this.#precomputing(request, command.kind === "commit");
+  }
+
+  /**
+   * TB-17: like `preparing` for a commit that is not in the log yet. The results hold as long as the written
+   * keys and the feature version stay the same, and `hasNoConflicts` is true.
+   * @internal
+   */
+  *preparingEarly(request: ShardTransaction): Steps<void> {
+    const resolved = yield* this.uploads.resolving(request);
+    if ("kind" in resolved || !this.hasNoConflicts(request)) return;
+    // Another writer of a table would have to undo a change in place, unless it refuses this transaction.
+    const isReadWhole = ({ key }: Write) => request.reads.some((read) => read.key === key);
+    yield* precomputeVote(
+      resolved,
+      this.#context(),
+      resolved.writes.filter(isLargeChange).every(isReadWhole),
+    );
+  }
+
+  /** Whether the transaction is up to date without resolving a conflict. @internal */
+  hasNoConflicts(transaction: ShardTransaction): boolean {
+    if (this.#refuseOutdated(transaction) !== undefined) return false;
+    const complete = this.uploads.resolve(transaction);
+    const resolved = "kind" in complete ? complete : resolveConflicts(complete, this.#context());
+    return !("kind" in resolved) && resolved.conflicts.length + resolved.dropped.length === 0;
   }
 
   *#precomputing(request: ShardTransaction, isDecided: boolean): Steps<void> {

@@ -62,7 +62,14 @@ export function checkUniqueKeys(
   isDeclared: boolean,
 ): void {
   checkRows(batch);
-  assertUnique(batch, keyColumn, name, isDeclared);
+  if (uniqueIn.get(batch) !== keyColumn) assertUnique(batch, keyColumn, name, isDeclared);
+}
+
+const uniqueIn = new WeakMap<RecordBatch, string>();
+
+/** Spares `checkUniqueKeys` its work, which takes one long step, for rows that the caller has checked. */
+export function noteUniqueKeys(batch: RecordBatch, keyColumn: string): void {
+  uniqueIn.set(batch, keyColumn);
 }
 
 /** A row that reads its wide cells only if something needs them. */

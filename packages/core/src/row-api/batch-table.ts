@@ -8,13 +8,14 @@ import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
+import { noteUniqueKeys, ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
 import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
 import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
+import type { Steps } from "../table/steps.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
@@ -86,6 +87,17 @@ export function writeRows(
   }
   if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
 }
+
+/** How the caller of `BatchTable.replace` runs its work. @internal */
+export interface ReplaceControl {
+  /** Gets the write once the rows are checked, and decides when to make it and whether to pause in it. */
+  apply(overwritten: Overwritten, write: () => Steps<void>): MaybePromise<void>;
+  /** Runs steps that write nothing. */
+  run<T>(steps: Steps<T>): MaybePromise<T>;
+}
+
+/** Comparing or deleting this many keys takes a few milliseconds. */
+const STEP_ROWS = 8192;
 
 /** Above this many values, one full table read is cheaper than a lookup per value. @internal */
 export const LOOKUPS_MAX = 1000;
@@ -204,7 +216,6 @@ export class BatchTable {
    *
    * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
    * @param before complete rows, none with a null key
-   * @param apply gets the write once the rows are checked, and decides when to make it
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */
   async replace(
@@ -212,7 +223,7 @@ export class BatchTable {
     keyColumn: string,
     before: RecordBatch,
     after: RecordBatch,
-    apply = (_: Overwritten, write: () => void): MaybePromise<void> => write(),
+    { apply, run }: ReplaceControl,
   ): Promise<void> {
     const name = this.#name;
     // The caller may have another copy of apache-arrow.
@@ -220,41 +231,60 @@ export class BatchTable {
     this.heap?.checkHeap((old.numRows + rows.numRows) * HEAP_BYTES.comparedKey);
     const primary = keyIndexOf(keyColumn);
     const keepsKeys = shareColumns(before, after, primary);
-    const keys = keepsKeys ? [] : keysIn(rows, keyColumn, name);
-    if (keys.includes(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
+    const keys = new Set<KeyValue | null>();
+    if (!keepsKeys) await run(eachKey(rows, keyColumn, name, (key) => keys.add(key)));
+    if (keys.has(null)) throw constraintViolated(name, PRIMARY_KEY, undefined);
     const unique = metadata.definition?.indexes.filter((index) => index.unique) ?? [];
     for (const index of [primary, ...unique])
-      if (!shareColumns(before, after, index))
-        await this.#checkUnique({ ...metadata, keyColumn }, index, old, rows);
-    const kept = new Set(old.numRows === 0 ? [] : keys);
-    const replaced = new Set(keepsKeys ? [] : keysIn(old, keyColumn, name));
-    const deleted = [...replaced].filter((key) => !kept.has(key)) as KeyValue[];
+      if (rows.numRows > 0 && !shareColumns(before, after, index))
+        await this.#checkUnique({ ...metadata, keyColumn }, index, old, rows, run);
+    const replaced = new Set<KeyValue | null>();
+    const deleted: KeyValue[] = [];
+    const sort = (key: KeyValue | null) => (keys.has(key) ? replaced.add(key) : deleted.push(key!));
+    if (!keepsKeys && old.numRows > 0) await run(eachKey(old, keyColumn, name, sort));
     this.heap?.checkHeap(deleted.length * HEAP_BYTES.deletion);
     const isLarge = rows.numRows > ROW_WRITES_MAX;
-    const puts = isLarge || rows.numRows === 0 ? emptyBatchOf(rows.schema) : rows;
+    const none = () => emptyBatchOf(rows.schema);
+    const puts = isLarge || rows.numRows === 0 ? none() : rows;
     const isInsert = (key: KeyValue | null) => !keepsKeys && !replaced.has(key);
-    const allKeys = () => new Set(keysIn(old, keyColumn, name).concat(keys));
-    await apply({ key: name, rows: { keyColumn, keys: allKeys } }, () => {
-      if (deleted.length + puts.numRows > 0)
-        this.#access.write(keyColumn, rows.schema, { deleted, puts, isPartial: true, isInsert });
-      if (isLarge && old.numRows === 0) this.#tx.append(name, rows);
-      else if (isLarge) this.#tx.upsert(name, rows, { keyColumn });
+    const allKeys = () => new Set(keysIn(old, keyColumn, name).concat([...keys]));
+    const [access, tx] = [this.#access, this.#tx];
+    const write = (some: readonly KeyValue[], added: RecordBatch) =>
+      access.write(keyColumn, rows.schema, { deleted: some, puts: added, isPartial: true, isInsert });
+    await apply({ key: name, rows: { keyColumn, keys: allKeys } }, function* () {
+      let start = 0;
+      for (; start + STEP_ROWS < deleted.length; start += STEP_ROWS) {
+        write(deleted.slice(start, start + STEP_ROWS), none());
+        yield;
+      }
+      if (deleted.length + puts.numRows > 0) write(deleted.slice(start), puts);
+      if (!isLarge) return;
+      noteUniqueKeys(rows, keyColumn);
+      if (old.numRows === 0) tx.append(name, rows);
+      else tx.upsert(name, rows, { keyColumn });
     });
   }
 
-  async #checkUnique(metadata: TableMetadata, index: IndexDefinition, old: RecordBatch, rows: RecordBatch) {
+  async #checkUnique(
+    metadata: TableMetadata,
+    index: IndexDefinition,
+    old: RecordBatch,
+    rows: RecordBatch,
+    run: ReplaceControl["run"],
+  ): Promise<void> {
     const [name, columns] = [this.#name, keyNameOf(index.on)];
     const violated = (key: KeyValue) => {
       const shown = describeKey(rows.schema, keyColumnIndex(rows.schema, columns, name), key);
       return constraintViolated(name, index.name || PRIMARY_KEY, shown);
     };
     const added = new Map<KeyValue, number>();
-    for (const [row, key] of keysIn(rows, columns, name).entries()) {
-      if (key === null) continue;
+    const add = (key: KeyValue | null, row: number) => {
+      if (key === null) return;
       if (added.has(key)) throw violated(key);
       added.set(key, row);
-    }
-    for (const key of keysIn(old, columns, name)) added.delete(key!);
+    };
+    await run(eachKey(rows, columns, name, add));
+    if (old.numRows > 0) await run(eachKey(old, columns, name, (key) => added.delete(key!)));
     if (added.size === 0) return;
     const taken = await this.#lookUp(metadata, index, rows, added, true);
     if (taken.numRows > 0) throw violated(keysIn(taken, columns, name)[0]!);
@@ -285,6 +315,21 @@ export class BatchTable {
     };
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(metadata.schema) : concatWidening(found);
+  }
+}
+
+/** Visits the key of each row, in steps. @internal */
+export function* eachKey(
+  rows: RecordBatch,
+  keyColumn: string,
+  name: string,
+  visit: (key: KeyValue | null, row: number) => unknown,
+): Steps<void> {
+  for (let start = 0; start < rows.numRows; start += STEP_ROWS) {
+    if (start > 0) yield;
+    const some =
+      rows.numRows > STEP_ROWS ? rows.slice(start, Math.min(rows.numRows, start + STEP_ROWS)) : rows;
+    for (const [row, key] of keysIn(some, keyColumn, name).entries()) visit(key, start + row);
   }
 }
 

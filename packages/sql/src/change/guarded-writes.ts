@@ -22,7 +22,7 @@ export interface ChangeSnapshot extends WorkSnapshot {
    * Every write of the statement goes through this function.
    *
    * @param overwritten what `write` could undo. Empty if it only adds rows, or depends on none.
-   * @param write must make its writes before its first `await`
+   * @param write must make its writes before its first `await`, unless the snapshot has `store`
    */
   readonly write: (overwritten: readonly Overwritten[], write: () => MaybePromise<void>) => Promise<void>;
 }

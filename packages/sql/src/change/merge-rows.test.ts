@@ -1,6 +1,7 @@
+import { finish } from "@khonsu/core/tables";
 import { RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
+import { changingRows, removingRows, replacingRows, takeRows } from "./merge-rows.ts";
 
 const batchOf = (values: readonly number[]) =>
   tableFromArrays({ n: Int32Array.from(values), kind: values.map((n) => `kind ${n % 3}`) }).batches[0]!;
@@ -15,13 +16,13 @@ test("scattered rows that are taken in several steps keep their order", () => {
 });
 
 test("scattered rows that are replaced in several steps keep their order", () => {
-  const replaced = replaceRows(batchOf(ALL), { positions: ODD, rows: batchOf(ODD.map((n) => -n)) });
+  const replaced = finish(replacingRows(batchOf(ALL), { positions: ODD, rows: batchOf(ODD.map((n) => -n)) }));
   expect(rowsOf(replaced)).toEqual(rowsOf(batchOf(ALL.map((n) => (n % 2 === 1 ? -n : n)))));
 });
 
 test("scattered rows are removed without a slice for each, which takes ten microseconds", () => {
   using slice = vi.spyOn(RecordBatch.prototype, "slice");
-  const rest = removeRows(batchOf(ALL), ODD);
+  const rest = finish(removingRows(batchOf(ALL), ODD));
   expect(slice.mock.calls.length).toBeLessThan(3);
   expect(rowsOf(rest)).toEqual(rowsOf(batchOf(ALL.filter((n) => n % 2 === 0))));
 });
@@ -37,7 +38,7 @@ test.for([[], [4], [1, 2, 3, 4, 5], [7, 0, 0, 3, 2, 6, 7]].map((positions) => ({
 
 test("the last change of each row counts, and the other columns are shared with the old rows", () => {
   const values = tableFromArrays({ n: Int32Array.of(-1, -2, -3, -4) }).batches[0]!;
-  const { old, positions, rows } = changedRows([batchOf(ALL)], [2199, 0, 2199, 7], values);
+  const { old, positions, rows } = finish(changingRows([batchOf(ALL)], [2199, 0, 2199, 7], values));
   expect(positions).toEqual([0, 7, 2199]);
   expect([rowsOf(old)[0], rowsOf(rows)[0]]).toEqual([positions, [-2, -4, -3]]);
   expect(rows.data.children[1]).toBe(old.data.children[1]);

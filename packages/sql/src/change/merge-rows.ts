@@ -1,14 +1,22 @@
 /** Puts the rows that a change returns into the rows of its table. */
 
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { batchOfColumns } from "@khonsu/core/tables";
+import { batchOfColumns, finish, type Steps } from "@khonsu/core/tables";
 import { narrowed } from "@khonsu/core/values";
 import { RowCollector } from "./row-collector.ts";
+import { eachUpTo } from "./slices.ts";
 
 /** The rows at these positions, in this order. */
 export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
+  return finish(takingRows(batches, positions));
+}
+
+export function* takingRows(
+  batches: readonly RecordBatch[],
+  positions: readonly number[],
+): Steps<RecordBatch> {
   const taken = new RowCollector(batches);
-  for (const position of positions) taken.add(position, position + 1);
+  yield* eachUpTo(positions.length, (i) => taken.add(positions[i]!, positions[i]! + 1));
   return taken.finish();
 }
 
@@ -21,55 +29,67 @@ export interface ChangedRows {
   readonly old: RecordBatch;
 }
 
+/** The distinct positions in ascending order, and the index of the last occurrence of each. */
+export function* ordering(positions: ArrayLike<number>): Steps<[order: number[], last: number[]]> {
+  let [low, high] = [Number.POSITIVE_INFINITY, -1];
+  yield* eachUpTo(positions.length, (i) => {
+    low = Math.min(low, positions[i]!);
+    high = Math.max(high, positions[i]!);
+  });
+  // A sort could not pause.
+  const counts = new Int32Array(Math.max(0, high - low + 1));
+  yield* eachUpTo(positions.length, (i) => {
+    counts[positions[i]! - low] = i + 1;
+  });
+  const [order, last]: [number[], number[]] = [[], []];
+  yield* eachUpTo(counts.length, (i) => {
+    if (counts[i] === 0) return;
+    order.push(low + i);
+    last.push(counts[i]! - 1);
+  });
+  return [order, last];
+}
+
 /**
  * @param positions of the changed rows; a row may have been changed several times
  * @param changed the new values of some columns
  */
-export function changedRows(
+export function* changingRows(
   batches: readonly RecordBatch[],
-  positions: readonly number[],
+  positions: ArrayLike<number>,
   changed: RecordBatch,
-): ChangedRows {
-  const count = positions.length;
-  // Sorting numbers that hold both parts is several times faster than a map and a comparison function.
-  const sorted = new Float64Array(count).map((_, i) => positions[i]! * count + i).sort();
-  const order: number[] = [];
-  const lastChanges: number[] = [];
-  for (const each of sorted) {
-    const position = Math.floor(each / count);
-    if (order.at(-1) !== position) order.push(position);
-    lastChanges[order.length - 1] = each - position * count;
-  }
-  const taken = takeRows(batches, order);
+): Steps<ChangedRows> {
+  const [order, lastChanges] = yield* ordering(positions);
+  const taken = yield* takingRows(batches, order);
   // A column that has another type object than its field would be copied again for the new rows.
   const old = batchOfColumns(taken.schema, taken.data.children);
-  return { positions: order, rows: withColumns(old, takeRows([changed], lastChanges)), old };
+  return { positions: order, rows: withColumns(old, yield* takingRows([changed], lastChanges)), old };
 }
 
-export function replaceRows(
+export function* replacingRows(
   current: RecordBatch,
   { positions, rows }: Omit<ChangedRows, "old">,
-): RecordBatch {
+): Steps<RecordBatch> {
   const { numRows } = current;
   const merged = new RowCollector([current, rows]);
   let done = 0;
-  for (const [i, position] of positions.entries()) {
-    merged.add(done, position);
+  yield* eachUpTo(positions.length, (i) => {
+    merged.add(done, positions[i]!);
     merged.add(numRows + i, numRows + i + 1);
-    done = position + 1;
-  }
+    done = positions[i]! + 1;
+  });
   merged.add(done, numRows);
   return narrowed(merged.finish());
 }
 
 /** @param positions ascending */
-export function removeRows(current: RecordBatch, positions: readonly number[]): RecordBatch {
+export function* removingRows(current: RecordBatch, positions: readonly number[]): Steps<RecordBatch> {
   const rest = new RowCollector([current]);
   let done = 0;
-  for (const position of positions) {
-    rest.add(done, position);
-    done = position + 1;
-  }
+  yield* eachUpTo(positions.length, (i) => {
+    rest.add(done, positions[i]!);
+    done = positions[i]! + 1;
+  });
   rest.add(done, current.numRows);
   return narrowed(rest.finish());
 }

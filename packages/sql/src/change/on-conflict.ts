@@ -13,7 +13,8 @@ import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
 import { columnsAt, fitted, fittedFrom } from "./fitted.ts";
-import { changedRows, takeRows } from "./merge-rows.ts";
+import { changingRows, takeRows } from "./merge-rows.ts";
+import { inSlices } from "./slices.ts";
 import type { TableWriter } from "./table-writer.ts";
 
 /** After this many runs, the statement runs on the whole table. */
@@ -110,10 +111,12 @@ async function insertOnce(
       ),
       own,
     );
-    const changed = changedRows(
-      [known!],
-      updates.map(([each]) => positionOf.get(each)!),
-      values,
+    const changed = await inSlices(
+      changingRows(
+        [known!],
+        updates.map(([each]) => positionOf.get(each)!),
+        values,
+      ),
     );
     await writer.replace(changed.old, concatWidening([changed.rows, added]));
   }

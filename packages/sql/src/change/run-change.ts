@@ -26,6 +26,7 @@ import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
 import { isInsert, scratchFor } from "./scratch-table.ts";
+import { eachUpTo, inSlices } from "./slices.ts";
 import { TableWriter } from "./table-writer.ts";
 
 export interface ChangeContext {
@@ -204,7 +205,9 @@ async function writeChanged(
   // The keys of a prefix are in one store, so any of them has its heap.
   const someKey = table.ref.key ?? value.keys![0]!.key;
   batchTableOf(snapshot.tx, someKey)?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
-  const changedAt = Array.from(rows.getChildAt(0)!.toArray() as BigInt64Array, Number);
+  const reported = rows.getChildAt(0)!.toArray() as BigInt64Array;
+  const changedAt = new Float64Array(reported.length);
+  await inSlices(eachUpTo(reported.length, (i) => (changedAt[i] = Number(reported[i]))));
   const valuesFor = (schema: Schema, skipped: number) => {
     const fields = positionsOf(table.columns, assigned).map((i) => schema.fields[i - skipped]!);
     return (part: RecordBatch) => (kind === "update" ? fittedFrom(part, 1, new Schema(fields)) : undefined);
@@ -218,6 +221,8 @@ async function writeChanged(
   const collecting: ChangeSnapshot = {
     ...snapshot,
     written: new Set(),
+    // The writes must not pause.
+    store: undefined,
     write: async ([overwritten], write) => void writes.set(overwritten!, write),
   };
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);

@@ -7,6 +7,8 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
   batchTableOf,
+  eachKey,
+  finish,
   HEAP_BYTES,
   type IndexDefinition,
   keyIndexOf,
@@ -14,6 +16,7 @@ import {
   loadRows,
   type Overwritten,
   plainKeyName,
+  type Steps,
   type TableDefinition,
   tableBy,
 } from "@khonsu/core/tables";
@@ -29,7 +32,8 @@ import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
-import { changedRows, removeRows, replaceRows, takeRows } from "./merge-rows.ts";
+import { changingRows, ordering, removingRows, replacingRows, takeRows, takingRows } from "./merge-rows.ts";
+import { inSlices } from "./slices.ts";
 
 export class TableWriter {
   readonly shape: TableShape;
@@ -60,9 +64,12 @@ export class TableWriter {
     rows: RecordBatch,
     keyColumn = this.shape.metadata!.keyColumn!,
   ): Promise<void> {
-    await this.#table!.replace(this.shape.metadata!, keyColumn, old, rows, (overwritten, write) =>
-      this.#apply([overwritten], write),
-    );
+    await this.#table!.replace(this.shape.metadata!, keyColumn, old, rows, {
+      run: inSlices,
+      // Unless only SQL writes in the transaction, a program could see or undo a part of the write (SQ-11).
+      apply: (overwritten, write) =>
+        this.#apply([overwritten], () => (this.#snapshot.store === undefined ? finish : inSlices)(write())),
+    });
   }
 
   async insert(rows: RecordBatch): Promise<void> {
@@ -129,36 +136,39 @@ export class TableWriter {
   async change(
     batches: readonly RecordBatch[],
     isWhole: boolean,
-    changedAt: readonly number[],
+    changedAt: ArrayLike<number>,
     values: RecordBatch | undefined,
   ): Promise<void> {
-    const changed = values && changedRows(batches, changedAt, values);
-    const positions = changed?.positions ?? [...new Set(changedAt)].sort((a, b) => a - b);
+    const changed = values && (await inSlices(changingRows(batches, changedAt, values)));
+    const positions = changed?.positions ?? (await inSlices(ordering(changedAt)))[0];
     const total = batches.reduce((sum, { numRows }) => sum + numRows, 0);
     const { metadata, constraints } = this.shape;
     if (isWhole && changed === undefined && positions.length === total)
       return this.#write(narrowed(batches[0]!.slice(0, 0)));
-    const keyColumn = isWhole ? this.#keyOfWhole(batches) : metadata!.keyColumn;
-    const old = changed?.old ?? takeRows(batches, positions);
+    const keyColumn = isWhole ? await inSlices(this.#keyOfWhole(batches)) : metadata!.keyColumn;
+    const old = changed?.old ?? (await inSlices(takingRows(batches, positions)));
     const movesKeys =
       values?.schema.fields.some(({ name }) => name === plainKeyName(keyColumn ?? "")) === true;
-    const isByRow =
-      keyColumn !== undefined &&
-      (constraints.length > 0 || !movesKeys) &&
-      !keysIn(old, keyColumn, this.#key).includes(null);
+    let isByRow = keyColumn !== undefined && (constraints.length > 0 || !movesKeys);
+    // A working key may be null.
+    const check = (key: KeyValue | null) => (isByRow &&= key !== null);
+    if (isByRow && metadata?.definition === undefined)
+      await inSlices(eachKey(old, keyColumn!, this.#key, check));
     if (isByRow) return this.replace(old, changed?.rows ?? old.slice(0, 0), keyColumn);
     const all = concatBatches(batches);
-    return this.#write(changed === undefined ? removeRows(all, positions) : replaceRows(all, changed));
+    const steps = changed === undefined ? removingRows(all, positions) : replacingRows(all, changed);
+    return this.#write(await inSlices(steps));
   }
 
   /** The key, or the store's key column if it is unique among these rows. */
-  #keyOfWhole(batches: readonly RecordBatch[]): string | undefined {
+  *#keyOfWhole(batches: readonly RecordBatch[]): Steps<string | undefined> {
     const { metadata } = this.shape;
     if (metadata === undefined || metadata.definition !== undefined) return metadata?.keyColumn;
     const keyColumn = this.#inferredKey();
     if (keyColumn === undefined) return undefined;
     try {
-      tableBy(fromChunks([...batches]), keyColumn, this.#key).assertUniqueKeys(this.#key);
+      const table = tableBy(fromChunks([...batches]), keyColumn, this.#key);
+      if (!table.hasKeyIndex) yield* table.indexingKeys(this.#key);
       return batches.some((batch) => batch.getChild(plainKeyName(keyColumn))!.nullCount > 0)
         ? undefined
         : keyColumn;
