@@ -32,7 +32,7 @@ function filesUnder(directory: string): string[] {
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = featureVersion.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
-  expect(numbered).toEqual(Array.from({ length: 58 }, (_, i) => `TX-${i + 1}`));
+  expect(numbered).toEqual(Array.from({ length: 62 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
@@ -84,7 +84,7 @@ test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
-    ...["rules", "prefetch", "starvation.slow", "large-entries.long"].map(
+    ...["rules", "prefetch", "earlier-commits", "idle-shards", "starvation.slow", "large-entries.long"].map(
       (name) => `${PACKAGE}test/simulated/${name}.test.ts`,
     ),
   ];

@@ -10,6 +10,7 @@ const inCluster = (file: string, name?: string) => testTrial("cluster", file, na
 const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
 const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.slow.test.ts", "contend for the same keys");
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
+const EARLIER = inCluster("test/simulated/earlier-commits.test.ts");
 const REPLAYING = inCluster("test/simulated/rescue.slow.test.ts", "TX-46: reads no copy in the source");
 const PARTIAL_COMMITS = inCluster("test/simulated/rescue.slow.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/snapshots/rescue-report.test.ts");
@@ -38,8 +39,40 @@ const mutants: readonly Mutant[] = [
     trial: PREFETCH,
     description: "The rows of a lock are used although the session has seen a later commit.",
     file: cluster("session/cluster-state.ts"),
-    search: "if (at < this.#time().timestamp) return false;",
+    search: "at < this.readTime().timestamp || ",
     replace: "",
+  },
+  {
+    name: "tx-59-limit-not-kept",
+    trial: EARLIER,
+    description: "Only the first read of a shard includes its earlier commits.",
+    file: cluster("session/snapshots/current-snapshot.ts"),
+    search: "limit !== undefined && limit > time.timestamp",
+    replace: "limit !== undefined && limit < 0",
+  },
+  {
+    name: "tx-60-prepared-not-counted",
+    trial: EARLIER,
+    description: "A shard reports its limit although an earlier commit is still prepared there.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "if (machine.preparedCount === 0) return false;",
+    replace: "if (machine.preparedCount >= 0) return false;",
+  },
+  {
+    name: "tx-61-advances-unchecked",
+    trial: EARLIER,
+    description: "A snapshot advances past a change of what it has read.",
+    file: cluster("shard/validate.ts"),
+    search: "if (!isSame) return",
+    replace: "if (!isSame && clock < 0) return",
+  },
+  {
+    name: "tx-62-resolved-unchecked",
+    trial: inCluster("test/simulated/idle-shards.test.ts"),
+    description: "A policy resolves a conflict with a commit that preceded the transaction.",
+    file: cluster("session/snapshots/snapshot-baseline.ts"),
+    search: "return changed ?? requests;",
+    replace: "return requests;",
   },
   {
     name: "tx-21-certified-in-any-shard",

@@ -328,8 +328,8 @@ const readMutants: readonly Mutant[] = [
     description:
       "A read at a shard's clock counts as a read at the snapshot, regardless of writes between the two.",
     file: "packages/cluster/src/session/first-reads.ts",
-    search: "version > 0 && version <= snapshot",
-    replace: "version > 0 && snapshot > 0",
+    search: "version > 0 ? version : at",
+    replace: "version > 0 ? 0 : at",
   },
   {
     name: "tx-18-behind",

@@ -108,6 +108,7 @@ export class Router implements ShardAccess {
   ): Promise<ServedResponse> {
     const { runtime } = this.#options;
     const isOnce = isSentOnce(request);
+    if (needsHistory(request)) this.#searchLeaderIfDue(shard);
     const callMs = request.kind === "reach" ? Math.min(timeoutMs, REACH_MS) : timeoutMs;
     const deadline = isOnce ? 0 : runtime.now() + Math.max(this.#totalMs, timeoutMs);
     /** Why the nodes have not responded, by node. */
@@ -244,7 +245,10 @@ export class Router implements ShardAccess {
     const { runtime, self, leaderOf } = this.#options;
     if (self !== undefined && replicas.includes(self) && this.#isHere(shard, request)) return self;
     const isForLeader =
-      request.kind === "commit" || request.kind === "claim" || request.kind === "awaitClaim";
+      request.kind === "commit" ||
+      request.kind === "claim" ||
+      request.kind === "awaitClaim" ||
+      needsHistory(request);
     const leader = leaderOf?.(shard) ?? (isForLeader ? this.#found.get(shard)?.leader : undefined);
     const avoided = this.#avoided.get(shard);
     const isAvoided = avoided !== undefined && avoided.node === leader && runtime.now() < avoided.until;
@@ -262,6 +266,11 @@ export class Router implements ShardAccess {
     const clock = this.#options.clockOf?.(shard);
     return clock !== undefined && clock >= request.time.timestamp;
   }
+}
+
+/** TX-60: any replica can serve such a read, but the leader knows best which commits are concurrent. */
+function needsHistory(request: ShardRequest): boolean {
+  return request.kind === "read" && request.elapsedUs !== undefined;
 }
 
 function toUnavailable(error: unknown): ShardResponse {

@@ -109,6 +109,11 @@ export type ShardRequest =
       readonly isFresh: boolean;
       readonly request: ReadRequest;
       readonly epoch?: ShardEpoch;
+      /**
+       * TX-60, with `isFresh`: the transaction began at least this many microseconds ago. The read is at a
+       * later timestamp if the commits that were acknowledged before then require it.
+       */
+      readonly elapsedUs?: number | undefined;
     }
   /**
    * Requests the safe timestamp, up to which the replica can be read without other replicas, so that a read
@@ -225,6 +230,8 @@ export type ShardResponse =
   | (Extract<ReadResult, { kind: "read" }> & {
       /** Whether the read ran after a read index and met no prepared transaction (TX-22). */
       readonly isNewest: boolean;
+      /** For `elapsedUs`: an earlier transaction is undecided here, and may commit above `at`. */
+      readonly awaitsEarlier?: boolean | undefined;
     })
   | Extract<ReadResult, { kind: "snapshot-too-old" }>
   | Extract<ChangesResult, { kind: "changes" }>

@@ -106,7 +106,9 @@ export class Certifications {
       (applied) => {
         end();
         // A replica that received the command in another way has its result in the state.
-        const status = (applied as Applied | undefined)?.status ?? this.#options.log.machine.statusOf(id);
+        const { mark, status = this.#options.log.machine.statusOf(id) } = (applied ??
+          {}) as Partial<AppliedEntry>;
+        if (mark !== undefined && now > mark.reachedAfter) mark.reachedAfter = now;
         this.#claims.note(request, status);
         if (status.kind !== "committed") return status;
         // TX-33: the next transaction would otherwise wait for a round trip to this one's client.

@@ -21,6 +21,7 @@ import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
 import { decodeCommand } from "../wire/command-codec.ts";
+import { CommitHistory, type LogMark } from "./commit-history.ts";
 import { EarlyResults } from "./early-results.ts";
 import { IndexBuilds } from "./index-builds.ts";
 import { KeyIndexes } from "./key-indexes.ts";
@@ -37,6 +38,8 @@ const RECORD_BYTES = 32;
 export interface AppliedEntry extends Applied {
   /** The index build that the entry has started on this replica. */
   readonly build?: Promise<void>;
+  /** The position before a commit or prepare entry. */
+  readonly mark?: LogMark;
 }
 
 /** @internal */
@@ -66,6 +69,7 @@ export class ShardLog implements LogApplication {
   readonly #listeners = new Set<() => void>();
   #machine: ShardStateMachine;
   #shared = new SharedCommits(BEFORE_ANY);
+  #history = new CommitHistory(BEFORE_ANY);
 
   /**
    * @param onTimestamp receives the log's progress after each command: its clock, or the id expiry threshold
@@ -99,6 +103,11 @@ export class ShardLog implements LogApplication {
   /** The applied commits that have a part in other shards. It is a different object after a `restore`. */
   get shared(): SharedCommits {
     return this.#shared;
+  }
+
+  /** It is a different object after a `restore`, and after keys have moved. */
+  get history(): CommitHistory {
+    return this.#history;
   }
 
   /** All commits received through key migrations are at or below this. `shared` knows none of them. */
@@ -167,8 +176,13 @@ export class ShardLog implements LogApplication {
     const request = decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined;
     for (const write of request?.writes ?? NO_ITEMS)
       if (changesDefinition(write)) this.#rebuiltBytes += versions.newest(write.key)?.value?.byteLength ?? 0;
+    const decided = decoded.kind === "decide" ? this.#machine.preparedAs(decoded.id) : undefined;
     const applied = this.#machine.apply(decoded);
+    const mark = request && this.#history.noteCertification(this.#machine.clock);
+    if (decided !== undefined && applied.status?.kind === "committed")
+      this.#history.noteDecision(decided.timestamp, applied.status.value.timestamp);
     if (migration.epoch !== epoch) {
+      this.#history = new CommitHistory(this.#machine.clock);
       const commits = ownCommits ?? versions.recentCommits();
       this.#previousEpoch = new PreviousEpoch(epoch, commits, this.#machine.watermark);
     }
@@ -188,6 +202,7 @@ export class ShardLog implements LogApplication {
       this.#shared.note(timestamp, others);
     }
     this.#changed();
+    if (mark !== undefined) return { status: applied.status, installed: applied.installed, mark };
     return build === undefined ? applied : { ...applied, build };
   }
 
@@ -250,6 +265,7 @@ export class ShardLog implements LogApplication {
     this.#lastPiece = this.#indexingArrived = undefined;
     this.#previousEpoch = undefined;
     this.#shared = new SharedCommits(machine.clock);
+    this.#history = new CommitHistory(machine.clock);
     this.#changed();
   }
 

@@ -7,7 +7,7 @@
 import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
+import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../ports/advisory-lock-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest, LockResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
@@ -17,6 +17,7 @@ import { ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   mayBeLate,
   newestIdentities,
+  preparedOn,
   type ReadRequest,
   type ReadResult,
   readAt,
@@ -27,13 +28,14 @@ import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard
 import type { FoundCells } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import { requiredVersion } from "../shard/transaction.ts";
-import { validate } from "../shard/validate.ts";
+import { type Validation, validate, validateUpTo } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { assertAddressed, encodeChecked } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
+import { type LogMark, startTime } from "./commit-history.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
 import { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
@@ -255,8 +257,15 @@ export class ShardReplica {
   async #identities({ keys, epoch }: Extract<ShardRequest, { kind: "identities" }>): Promise<ShardResponse> {
     await this.#options.consensus.readBarrier();
     const deadline = this.#deadline();
+    const { log } = this.#options;
+    // TX-62: the home shard of a prepared transaction may have acknowledged it already.
+    const read = { reads: keys.map((key) => ({ key, version: BEFORE_ANY })), ranges: [] };
+    const holders = preparedOn(log.machine, read, () => true);
+    await Promise.all(
+      holders.map((id) => this.#clear(id, TIMESTAMP_MAX, true, new PendingResponses(), deadline)),
+    );
     for (;;) {
-      const identities = newestIdentities(this.#options.log.machine, keys, epoch);
+      const identities = newestIdentities(log.machine, keys, epoch);
       if (!("kind" in identities)) return { kind: "identities", identities };
       if (identities.kind === "moved") return identities;
       await this.#awaitEpoch(epoch, deadline);
@@ -342,18 +351,27 @@ export class ShardReplica {
     isFresh,
     request,
     epoch,
+    elapsedUs,
   }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
     log.loadSampler.note(request);
     let isAfterBarrier = isFresh || time.kind === "newest";
+    const markOfStart = elapsedUs === undefined ? undefined : this.#markFinder(elapsedUs);
     if (isAfterBarrier) await consensus.readBarrier();
+    // Even a read without keys reports on the commits that a migration brings.
+    if (markOfStart !== undefined) await this.#awaitEpoch(epoch, this.#deadline());
     const snapshot = time.kind === "exact" ? time.timestamp : TIMESTAMP_MAX;
     const indexed = request.rows && log.keyIndexes?.forReads(request.rows, log.machine.versions, snapshot);
     if (indexed !== undefined) await indexed;
     let at = time.kind === "exact" ? time.timestamp : maximum(log.machine.clock, time.timestamp);
     if (!this.#admits(at)) return { kind: "clock-skew", clock: log.machine.clock };
     // A client that reads at a snapshot after a read index renews its lease (`lease-renewal.ts`).
-    if (isFresh && time.kind === "exact" && at >= log.machine.versions.gcThreshold)
+    if (
+      isFresh &&
+      markOfStart === undefined &&
+      time.kind === "exact" &&
+      at >= log.machine.versions.gcThreshold
+    )
       this.leases.renew(at, runtime.now());
     const begunAt = log.machine.clock;
     let wantsNewest = time.kind === "newest";
@@ -361,12 +379,18 @@ export class ShardReplica {
     const responses = new PendingResponses();
     for (;;) {
       const { machine } = log;
+      const mark = markOfStart?.();
+      if (mark !== undefined) at = maximum(at, mark.committedUpTo);
       const isAtClock = wantsNewest && machine.clock >= at;
       const result = isAtClock
         ? readNewest(machine, request, responses.of, epoch)
         : readAt(machine, at, request, responses.of, epoch);
-      if (result.kind === "read")
-        return { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, epoch) };
+      if (result.kind === "read") {
+        const response = { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, epoch) };
+        return mark !== undefined && isAwaited(machine, mark)
+          ? { ...response, awaitsEarlier: true }
+          : response;
+      }
       if (result.kind === "snapshot-too-old" || result.kind === "moved") return result;
       if (runtime.now() > deadline) throw new Error("The read timed out waiting for other transactions");
       if (result.kind === "early") {
@@ -394,10 +418,20 @@ export class ShardReplica {
           // TX-51: the read stays at one timestamp, so that later transactions cannot block it.
           if (wantsNewest) at = maximum(at, machine.clock);
           wantsNewest = false;
-          await Promise.all(holders.map((each) => clear(each, at)));
+          // TX-60: a transaction from before the reader's start counts at whichever timestamp it commits.
+          const upTo = ({ timestamp }: Prepared) =>
+            timestamp <= (mark?.certifiedUpTo ?? 0) ? TIMESTAMP_MAX : at;
+          await Promise.all(holders.map((each) => clear(each, upTo(each))));
         }
       }
     }
+  }
+
+  /** Call it before requesting a read index, and its result once that is applied. */
+  #markFinder(elapsedUs: number): () => LogMark {
+    const { log, runtime } = this.#options;
+    const now = runtime.now();
+    return () => log.history.markAfter(startTime(now, elapsedUs), now);
   }
 
   /**
@@ -445,6 +479,7 @@ export class ShardReplica {
 
   async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
+    if (validation.upTo !== undefined) return this.#validateUpTo(validation, validation.upTo);
     log.loadSampler.note(validation);
     await consensus.readBarrier();
     const begunAt = maximum(log.machine.clock, validation.snapshot);
@@ -479,6 +514,22 @@ export class ShardReplica {
           await this.#clear(id, validation.snapshot, false, responses, deadline);
         }
       }
+    }
+  }
+
+  async #validateUpTo(validation: Validation, upTo: CommitTimestamp): Promise<ShardResponse> {
+    const { log, runtime } = this.#options;
+    if (!this.#admits(upTo)) return { kind: "clock-skew", clock: log.machine.clock };
+    const deadline = this.#deadline();
+    const responses = new PendingResponses();
+    await this.advanceTo(upTo);
+    for (;;) {
+      const result = validateUpTo(log.machine, validation, upTo, responses.of);
+      if (result.kind === "early") await this.#awaitEpoch(validation.epoch, deadline);
+      else if (result.kind !== "blocked") return result;
+      else if (runtime.now() > deadline)
+        throw new Error("The validation timed out waiting for other transactions");
+      else await Promise.all(result.holders.map((id) => this.#clear(id, upTo, false, responses, deadline)));
     }
   }
 
@@ -632,6 +683,14 @@ function isCurrent(
   const { at: snapshot, entries } = read;
   const ranges = read.ranges.map(({ covered }) => covered);
   return validate(machine, { snapshot, reads: entries, ranges, rows, epoch }).kind === "valid";
+}
+
+/** Whether a transaction that was prepared before the mark is still undecided here. */
+function isAwaited(machine: ShardStateMachine, { certifiedUpTo }: LogMark): boolean {
+  if (machine.preparedCount === 0) return false;
+  for (const { id } of machine.unfinished())
+    if ((machine.preparedAs(id)?.timestamp ?? Number.POSITIVE_INFINITY) <= certifiedUpTo) return true;
+  return false;
 }
 
 function maximum(a: CommitTimestamp, b: CommitTimestamp): CommitTimestamp {

@@ -19,6 +19,7 @@ import { Prefetch, prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
 import { afterFailure, afterWait, NO_FAILURES, nextAttempt, type RetryHistory } from "./retry-policy.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 import { certifySnapshot } from "./snapshots/certified-snapshot.ts";
+import type { TransactionStart } from "./snapshots/transaction-start.ts";
 
 /** The options of the embedded store without `deferrable`, which `consistency` replaces. */
 export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOptions, "deferrable">;
@@ -54,6 +55,8 @@ export class ClusterAttempts
   /** When the current series of attempts without a response began. */
   #unavailableSince: number | undefined = undefined;
   #last: ClusterState | undefined = undefined;
+  /** That of the first attempt, or of the first one after a wait for a change. */
+  #start: TransactionStart | undefined = undefined;
   /** Like `#begunAt`, after the wait for a lock. */
   #bodyBegunAt = 0;
   /** Whether the last attempt has failed a validation of its reads, without reaching a shard's log. */
@@ -99,7 +102,12 @@ export class ClusterAttempts
 
   #begin(options: ClusterTransactOptions): ClusterState {
     const certifiesReads = this.#history.failures >= VALIDATIONS_MAX;
-    this.#last = this.host.begin(options, true, { needsRecentSnapshot: this.#wasTooOld, certifiesReads });
+    this.#last = this.host.begin(options, true, {
+      needsRecentSnapshot: this.#wasTooOld,
+      certifiesReads,
+      start: this.#start,
+    });
+    this.#start = this.#last.start;
     return this.#last;
   }
 
@@ -269,7 +277,7 @@ export class ClusterAttempts
   async waitForChange(state: ClusterState, abort: AbortScope | undefined): Promise<void> {
     state.rollback(undefined);
     this.end();
-    this.#claim = undefined;
+    this.#claim = this.#start = undefined;
     this.#history = afterWait(this.#history);
     if (state.reads.shards().length === 0) {
       throw new KhonsuError("KHONSU_RETRY_WITHOUT_READS", "Cannot wait for a change: nothing was read");

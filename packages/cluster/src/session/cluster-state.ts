@@ -1,7 +1,7 @@
 /**
  * The state shared by the handles of one transaction: its reads, its writes and its snapshot. The first read
- * takes the snapshot from the shard that it reads. Under read committed there is no snapshot, and each read
- * sees the newest version.
+ * takes the snapshot from the shard that it reads, and another shard may make it advance. Under read
+ * committed there is no snapshot, and each read sees the newest version.
  */
 
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise } from "@khonsu/core";
@@ -31,9 +31,11 @@ import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
+import { CurrentSnapshot, type ReadCheck } from "./snapshots/current-snapshot.ts";
 import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
+import type { TransactionStart } from "./snapshots/transaction-start.ts";
 import { ownValue } from "./tables/own-metadata.ts";
 import { metadataRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
@@ -93,6 +95,7 @@ export interface ClusterStateOptions {
   readonly since: CommitTimestamp;
   /** Commits up to here preceded the transaction, unless a clock is wrong. */
   readonly beforeStart: CommitTimestamp;
+  readonly start: TransactionStart;
   /** Whether `transact` runs the transaction, and runs the body again after a retry. */
   readonly isManaged: boolean;
   /** Whether shards certify the reads at the commit even if nothing is written. */
@@ -123,6 +126,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
   readonly beforeStart: CommitTimestamp;
+  readonly start: TransactionStart;
   /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
   isBlind = false;
   /** The largest timestamp that the transaction has seen. */
@@ -149,6 +153,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   #options: ClusterStateOptions;
+  /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
+  readonly #checksReads: boolean;
+  #current: CurrentSnapshot | undefined = undefined;
   /** The reads in progress that take the snapshot. */
   #firstReads: FirstReads | undefined = undefined;
   /** The stale snapshot of an "available" transaction, which its first read takes. */
@@ -179,6 +186,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.isReadOnly = options.isReadOnly;
     this.policy = options.policy;
     this.observed = options.observed;
+    this.start = options.start;
+    const isUnchecked =
+      this.isolation === "serializable" ? options.isManaged : this.isolation === "read-committed";
+    this.#checksReads = this.consistency === "strict" && !isUnchecked;
+  }
+
+  get current(): CurrentSnapshot {
+    this.#current ??= new CurrentSnapshot(this);
+    return this.#current;
   }
 
   /**
@@ -276,15 +292,19 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Takes the snapshot from rows that a shard has sent before the first read, unless they are too old. */
-  adoptSnapshot(shard: number, at: CommitTimestamp): boolean {
+  adoptSnapshot(shard: number, at: CommitTimestamp, rows: readonly RowsRead[]): boolean {
     // TX-57: the session may have seen a later commit while it waited for the lock.
-    if (at < this.#time().timestamp) return false;
+    if (at < this.readTime().timestamp || !this.#admits(shard, at, rows)) return false;
     this.#noteRead();
     this.reads.requests++;
     this.snapshot = at;
     this.host.seen.note(shard, at);
     this.#observeRead(at);
     return true;
+  }
+
+  #admits(shard: number, at: CommitTimestamp, rows: readonly RowsRead[]): boolean {
+    return !this.#checksReads || this.current.admits(partOf(this.followKeys(), shard, undefined), at, rows);
   }
 
   /** Unlike `committed`, it does not add the key to the read set. */
@@ -328,13 +348,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (!mayHaveEnded) this.#checkAlive();
     if (this.consistency === "available") return this.#fetchStale(part, request);
     this.#noteRead();
-    if (this.snapshot !== undefined || this.isolation === "read-committed") return this.#call(part, request);
+    if (this.#checksReads) return this.current.fetch(part, request);
+    if (this.snapshot !== undefined || this.isolation === "read-committed") return this.read(part, request);
     this.#firstReads ??= new FirstReads();
     const first = this.#firstReads;
-    const response = await first.join(this.#call(part, request));
+    const response = await first.join(this.read(part, request));
     // If all first reads failed before this one, it takes a snapshot of its own.
     this.snapshot ??= (await first.snapshot) ?? response.at;
-    return standsAt(response, this.snapshot) ? response : this.#call(part, request);
+    return standsAt(response, this.snapshot) ? response : this.read(part, request);
   }
 
   /** The parts to read after `KeysMoved`. */
@@ -379,7 +400,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
         kind: "exact",
         timestamp: origin?.timestamp ?? timeIn(this.staleSnapshot, part),
       } as const;
-      const response = await this.#call(part, rescue?.requestFor(part, request) ?? request, time);
+      const response = await this.read(part, rescue?.requestFor(part, request) ?? request, time);
       rescue?.report.noteResponse(part.shard, response);
       return response;
     } catch (error) {
@@ -558,7 +579,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#checkAlive();
     const local =
       snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
-    if (local === undefined) {
+    if (local === undefined || (this.#checksReads && !this.#admits(shard, snapshot!, [read]))) {
       const prefetched = this.prefetch?.row(read);
       if (prefetched !== undefined) this.#noteRead();
       const fetched = prefetched ?? this.fetchRows(this.withFormat(read, shard));
@@ -636,7 +657,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
     const time: ReadTime = { kind: "newest", timestamp: this.observed };
     const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
-    return this.#expect("read", await this.#request(shard, sent));
+    return this.#expect("read", await this.request(shard, sent));
   }
 
   /** The newest version of a key that was not read, for the baseline of its write. */
@@ -646,11 +667,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async #fetchIdentities({ epoch, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const response = await this.#request(shard, { kind: "identities", keys, epoch });
+    const response = await this.request(shard, { kind: "identities", keys, epoch });
     return this.#expect("identities", response).identities;
   }
 
-  #request(shard: number, request: ShardRequest): Promise<ServedResponse> {
+  request(shard: number, request: ShardRequest): Promise<ServedResponse> {
     const response = this.host.shards.ask(shard, request);
     const onEnd = () => this.#openRequests--;
     this.#openRequests++;
@@ -702,11 +723,18 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.status === "open" || this.status === "committing" ? this.#lastReadAt : undefined;
   }
 
-  async #call({ epoch, shard }: Part, request: ReadRequest, time = this.#time()): Promise<ReadResponse> {
-    const isFresh = this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0;
+  /** One request to a shard. Unlike `fetch`, it does not compare the response with the snapshot. */
+  async read(
+    { epoch, shard }: Part,
+    request: ReadRequest,
+    time = this.readTime(),
+    check?: ReadCheck,
+  ): Promise<ReadResponse> {
+    const isFresh =
+      check !== undefined || (this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0);
     this.reads.requests++;
     const sent = { kind: "read", time, isFresh, request, epoch } as const;
-    const served = await this.#request(shard, sent);
+    const served = await this.request(shard, check === undefined ? sent : { ...sent, ...check });
     if (served.kind === "snapshot-too-old") {
       this.observe(served.floor);
       const message = `The snapshot is below the GC threshold ${served.floor}, so its versions are purged`;
@@ -728,7 +756,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.host.clock.merge(at);
   }
 
-  #time(): ReadTime {
+  readTime(): ReadTime {
     if (this.isolation === "read-committed") return { kind: "newest", timestamp: this.observed };
     if (this.snapshot !== undefined) return { kind: "exact", timestamp: this.snapshot };
     const timestamp = Math.max(this.observed, this.#options.since) as CommitTimestamp;

@@ -94,7 +94,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return this.#state.id;
   }
 
-  /** The timestamp of all reads; undefined before the first read, and under read committed. */
+  /**
+   * The timestamp of all reads so far; undefined before the first read, and under read committed. It can
+   * advance when the transaction uses another shard.
+   */
   get snapshot(): CommitTimestamp | undefined {
     return this.#state.snapshot;
   }

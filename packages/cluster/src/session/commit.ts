@@ -29,6 +29,7 @@ import { contentionOf } from "./locks/lock-names.ts";
 import { describeMismatch } from "./schema-mismatch.ts";
 import { isResolvable, shardTransactions } from "./shard-transactions.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
+import { checkBaselines, withoutUncheckedResolutions } from "./snapshots/snapshot-baseline.ts";
 import { CommitUploads } from "./uploads/commit-uploads.ts";
 import { uploadLost } from "./uploads/uploader.ts";
 import { applyIntent } from "./write-intent.ts";
@@ -123,6 +124,8 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
       if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx);
       throw error;
     }
+    const intended = requests;
+    requests = withoutUncheckedResolutions(tx, intended);
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
       attempt.uploads ??= new CommitUploads(tx);
       requests = await attempt.uploads.apply(requests);
@@ -167,6 +170,13 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
       await tx.refreshKeys(requests.keys());
       await pause(runtime, jittered(runtime, MOVING_MS));
       continue;
+    }
+    if (refusal?.kind === "conflict" && refusal.conflict === "write-write") {
+      tx.refusal = "conflict";
+      if (await checkBaselines(tx, intended, refusal)) {
+        tx.refusal = undefined;
+        continue;
+      }
     }
     const isResolved = refusal !== undefined && (await resolveByFunction(tx, refusal));
     // If a shard refuses a timestamp far below the limit, the timestamp is too far ahead of the shard's

@@ -20,12 +20,15 @@ export class FirstReads {
   readonly #times: CommitTimestamp[] = [];
   /** The newest version in a response. */
   #newest = 0;
+  readonly #keepsAll: boolean;
   #pending = 0;
   #settle: (snapshot: CommitTimestamp | undefined) => void = () => {};
   /** The snapshot, once every read has completed or has failed; undefined if all have failed. */
   readonly snapshot: Promise<CommitTimestamp | undefined>;
 
-  constructor() {
+  /** @param keepsAll whether no read may be repeated at a lower timestamp, where it might miss a commit */
+  constructor(keepsAll = false) {
+    this.#keepsAll = keepsAll;
     this.snapshot = new Promise((resolve) => {
       this.#settle = resolve;
     });
@@ -41,6 +44,7 @@ export class FirstReads {
       for (const { since, version } of response.rows ?? []) {
         if (version > 0) this.#newest = Math.max(this.#newest, since);
       }
+      if (this.#keepsAll) this.#newest = Math.max(this.#newest, earliestOf(response));
       return response;
     } finally {
       if (--this.#pending === 0) this.#settle(snapshotOf(this.#times, this.#newest));
@@ -59,19 +63,19 @@ function snapshotOf(times: readonly CommitTimestamp[], newest: number): CommitTi
   return (most - least <= SPREAD_MAX ? Math.max(least, newest) : most) as CommitTimestamp;
 }
 
+/** Whether the shard would give the same response at `snapshot`. */
+export function standsAt(response: ReadResponse, snapshot: CommitTimestamp): boolean {
+  return response.at === snapshot || (response.at > snapshot && earliestOf(response) <= snapshot);
+}
+
 /**
- * Whether the shard would give the same response at `snapshot`. An absent key may have existed earlier, and
- * the same holds for the keys of a range.
+ * The lowest timestamp at which the shard is known to give the same response. An absent key may have existed
+ * earlier, and the same holds for the keys of a range.
  */
-export function standsAt(
-  { at, entries, ranges, rows = [] }: ReadResponse,
-  snapshot: CommitTimestamp,
-): boolean {
-  if (at === snapshot) return true;
-  return (
-    at > snapshot &&
-    ranges.length === 0 &&
-    entries.every(({ version }) => version > 0 && version <= snapshot) &&
-    rows.every(({ since }) => since <= snapshot)
-  );
+export function earliestOf({ at, entries, ranges, rows = [] }: ReadResponse): CommitTimestamp {
+  if (ranges.length > 0) return at;
+  let earliest = 0;
+  for (const { version } of entries) earliest = Math.max(earliest, version > 0 ? version : at);
+  for (const { since } of rows) earliest = Math.max(earliest, since);
+  return Math.min(earliest, at) as CommitTimestamp;
 }

@@ -30,7 +30,7 @@ export class Prefetch implements PrefetchedReads {
     rows: readonly RowsRead[],
     withLock: LockResponse["prefetched"],
   ) {
-    const isUsable = withLock !== undefined && state.adoptSnapshot(LOCK_SHARD, withLock.at);
+    const isUsable = withLock !== undefined && state.adoptSnapshot(LOCK_SHARD, withLock.at, rows);
     this.#rows = rows;
     this.#found = rows.map((read, i) =>
       isUsable ? Promise.resolve(withLock.rows[i]!) : state.fetchRows(read),

@@ -18,6 +18,7 @@ import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { SeenTimes } from "./seen-times.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
+import { TransactionStart } from "./snapshots/transaction-start.ts";
 
 /** Whether a remote client has a connection to any node. */
 export interface ConnectionState {
@@ -72,6 +73,8 @@ export interface AttemptOptions {
   /** Otherwise the snapshot follows the clock of the first shard, which is old if that is idle. */
   readonly needsRecentSnapshot: boolean;
   readonly certifiesReads: boolean;
+  /** Default: now. */
+  readonly start?: TransactionStart | undefined;
 }
 
 const FIRST: AttemptOptions = { needsRecentSnapshot: false, certifiesReads: false };
@@ -142,6 +145,7 @@ export class SessionHost implements ClusterHost {
       observed: this.observed,
       since: isSnapshot || attempt.needsRecentSnapshot ? beforeStart : BEFORE_ANY,
       beforeStart,
+      start: attempt.start ?? new TransactionStart(this.runtime),
       isManaged,
       certifiesReads: attempt.certifiesReads,
     });

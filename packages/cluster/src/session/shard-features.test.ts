@@ -15,7 +15,7 @@ test("each feature begins at the version with which it was released", () => {
     ["ownKey"],
     ["records"],
     ["shortSchema", "lockReads"],
-    ["mixedRows", "omittedValues"],
+    ["mixedRows", "omittedValues", "earlierCommits"],
   ]);
 });
 

@@ -3,6 +3,7 @@
  * describes each feature.
  */
 import {
+  EARLIER_COMMITS_VERSION,
   LATEST_VERSION,
   LOCK_READS_VERSION,
   MIXED_ROWS_VERSION,
@@ -25,6 +26,7 @@ export interface ShardFeatures {
   readonly lockReads: boolean;
   readonly mixedRows: boolean;
   readonly omittedValues: boolean;
+  readonly earlierCommits: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -38,6 +40,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   lockReads: version >= LOCK_READS_VERSION,
   mixedRows: version >= MIXED_ROWS_VERSION,
   omittedValues: version >= OMITTED_VALUES_VERSION,
+  earlierCommits: version >= EARLIER_COMMITS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

@@ -30,7 +30,6 @@ import {
 } from "./operations.ts";
 import { reportedFeatures, versionOfShard } from "./reported-versions.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
-import { snapshotBaseline } from "./snapshots/snapshot-baseline.ts";
 import {
   applyIntent,
   defaultKeyStep,
@@ -309,7 +308,7 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
   const { key, intent, policy } = write;
   const basis = write.basis ?? tx.reads.basisOf(shard, key);
   if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined && !tx.isBlind) return snapshotBaseline(tx, write, shard);
+  if (tx.snapshot !== undefined && !tx.isBlind) return "snapshot";
   if (basis === "not found") return identityOfAbsence(tx, key);
   const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
   if (isMerged || tx.isolation === "read-committed") return undefined;

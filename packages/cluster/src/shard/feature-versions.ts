@@ -69,5 +69,8 @@ export const MIXED_ROWS_VERSION = 7;
 /** A node that knows this version leaves out large values if a read asks for that. */
 export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
 
+/** A node that knows this version tells a read which commits preceded its transaction (TX-60, TX-61). */
+export const EARLIER_COMMITS_VERSION = MIXED_ROWS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = MIXED_ROWS_VERSION;

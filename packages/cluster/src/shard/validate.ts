@@ -6,9 +6,9 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { type HomeResponse, isHarmlessToValidation } from "./blockers.ts";
+import { type HomeResponse, isHarmlessAt, isHarmlessToValidation } from "./blockers.ts";
 import { type EpochRefusal, preparedOn } from "./read.ts";
-import { isOutdated } from "./row-conflicts.ts";
+import { isOutdated, unchangedSince } from "./row-conflicts.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { PointRead, RowsRead } from "./transaction.ts";
 
@@ -22,6 +22,8 @@ export interface Validation {
   readonly rows?: readonly RowsRead[] | undefined;
   /** The shard epoch in the client's map (SH-1). Default: 0. */
   readonly epoch?: number | undefined;
+  /** TX-61: only changes up to this timestamp count, and the versions of `reads` do not. */
+  readonly upTo?: CommitTimestamp | undefined;
 }
 
 /** @internal */
@@ -60,6 +62,44 @@ export function validate(
   if (!isCurrent) return { kind: "outdated", clock };
   const counts = (prepared: Prepared) =>
     !isHarmlessToValidation(homeResponse(prepared.id), prepared, snapshot);
-  const holders = preparedOn(shard, { reads, ranges, rows }, counts);
+  return verdictOf(preparedOn(shard, { reads, ranges, rows }, counts));
+}
+
+/**
+ * TX-61: whether everything that was read at the snapshot is the same at `upTo`, which the shard's clock has
+ * reached.
+ */
+export function validateUpTo(
+  shard: ShardStateMachine,
+  { snapshot, reads, ranges, rows = [], epoch }: Validation,
+  upTo: CommitTimestamp,
+  homeResponse: HomeResponse,
+): ValidationResult {
+  const refusal = shard.migration.refuse(epoch);
+  if (refusal !== undefined) return refusal;
+  const { versions, clock } = shard;
+  const isKept = ({ key }: { readonly key: string }) => (versions.at(key, upTo)?.timestamp ?? 0) <= snapshot;
+  const areRowsKept = (read: RowsRead): boolean => {
+    if (isKept(read) || !isOutdated(versions, read, snapshot)) return true;
+    const version = versions.at(read.key, upTo)!;
+    const isByRow = version.value !== undefined && read.rows.length > 0;
+    return isByRow && unchangedSince(version, read.keyColumn, read.rows) <= snapshot;
+  };
+  const isRangeKept = (range: KeyRange): boolean => {
+    if (versions.newerIn(range, snapshot) === undefined) return true;
+    for (const chain of versions.chainsIn(range)) if (!isKept(chain)) return false;
+    return true;
+  };
+  const isSame =
+    snapshot >= versions.gcThreshold &&
+    reads.every(isKept) &&
+    ranges.every(isRangeKept) &&
+    rows.every(areRowsKept);
+  if (!isSame) return { kind: "outdated", clock };
+  const counts = ({ id, timestamp }: Prepared) => timestamp <= upTo && !isHarmlessAt(homeResponse(id), upTo);
+  return verdictOf(preparedOn(shard, { reads, ranges, rows }, counts));
+}
+
+function verdictOf(holders: readonly TransactionId[]): ValidationResult {
   return holders.length > 0 ? { kind: "blocked", holders } : { kind: "valid" };
 }

@@ -1,4 +1,4 @@
-/** TX-25: the snapshot of a transaction comes from an idle shard, whose clock is behind. */
+/** TX-62: the snapshot of a transaction comes from an idle shard, whose clock is behind. */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
@@ -22,10 +22,11 @@ const upsert =
 /** One session commits row 1, and `run` starts after a pause. Returns the values at its end. */
 async function valuesAfter(
   pauseMs: number,
-  run: (own: ClusterSession, other: ClusterSession) => Promise<unknown>,
+  run: (own: ClusterSession, other: ClusterSession, sleep: (ms: number) => Promise<void>) => Promise<unknown>,
+  featureVersion?: number,
 ) {
   let values: number[] = [];
-  await inCluster({}, async (cluster) => {
+  await inCluster(featureVersion ? { featureVersionOf: () => featureVersion } : {}, async (cluster) => {
     const { runtime } = cluster;
     const other = cluster.node(1).session();
     await runtime.settle(other.transact(upsert(1, 0)));
@@ -33,7 +34,7 @@ async function valuesAfter(
     await runtime.settle(other.transact((tx) => tx.delete(EVEN)));
     await runtime.settle(other.transact(upsert(1, 1)));
     await runtime.elapse(pauseMs);
-    await runtime.settle(run(cluster.node(2).session(), other));
+    await runtime.settle(run(cluster.node(2).session(), other, (ms) => runtime.sleep(ms)));
     values = Item.rows((await runtime.settle(other.transact((tx) => tx.read(ODD))))!).map(({ n }) => n);
   });
   return values;
@@ -57,24 +58,32 @@ describe.each([
     expect(await valuesAfter(4000, (own) => own.transact(all, { isolation }))).toEqual([2]);
   });
 
-  test("has to be retried outside transact", async () => {
-    const values = await valuesAfter(4000, async (own) => {
-      await expect(commitOnce(own, body)).rejects.toMatchObject({ code: "KHONSU_SNAPSHOT_TOO_OLD" });
-      await commitOnce(own, body);
-    });
-    expect(values).toEqual([2]);
+  test.each([0, 4000])("replaces a commit of %d ms ago at the first attempt", async (pauseMs) => {
+    expect(await valuesAfter(pauseMs, (own) => commitOnce(own, body))).toEqual([2]);
   });
 
-  test("replaces any commit before catchUp", async () => {
-    expect(await valuesAfter(0, (own) => own.catchUp().then(() => commitOnce(own, body)))).toEqual([2]);
+  test("replaces an old commit in a shard of an earlier release, after a retry", async () => {
+    const run = async (own: ClusterSession) => {
+      await expect(commitOnce(own, body)).rejects.toMatchObject({ retryable: true });
+      await commitOnce(own, body);
+    };
+    expect(await valuesAfter(4000, run, 6)).toEqual([2]);
   });
 
   test("yields to a concurrent commit", async () => {
-    const values = valuesAfter(4000, (own, other) =>
-      commitOnce(own, body, () => other.transact(upsert(1, 3))),
+    const values = valuesAfter(4000, (own, other, sleep) =>
+      // The shard counts a commit as an earlier one if it follows the start by less than a message takes.
+      commitOnce(own, body, () => sleep(20).then(() => other.transact(upsert(1, 3)))),
     );
     expect(await values).toEqual(resolved);
   });
+});
+
+test("an earlier commit causes no conflict outside transact, and calls no resolver", async () => {
+  const resolving: Body = (tx) =>
+    tx.write(ODD, Item.toBatch([{ id: 1, n: 2 }]), { onConflict: () => "drop" });
+  for (const body of [upsert(1, 2), resolving])
+    expect(await valuesAfter(0, (own) => commitOnce(own, body))).toEqual([2]);
 });
 
 test("a recent commit of another row does not hide an old one", async () => {

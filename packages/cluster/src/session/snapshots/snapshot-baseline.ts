@@ -1,58 +1,104 @@
 /**
- * TX-25: the snapshot of an idle shard lacks commits that had long ended when the transaction began. These
- * must not drop or merge its writes. A clock may be wrong, so it only causes a retry.
+ * TX-62: a commit that was acknowledged before the transaction began must not drop or merge its writes, even
+ * if the snapshot lacks it. Finding that out takes a round trip, and most writes meet no conflict. So such
+ * writes are first sent to fail on a conflict, and only a refusal makes the client check its snapshot.
  */
-import type { MaybePromise } from "@khonsu/core";
 import { altersWrite } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { ClientRows } from "@khonsu/core/tables";
-import { keysIn, toBatch } from "@khonsu/core/values";
-import { ClusterError } from "../../errors.ts";
-import type { RowsRead } from "../../shard/transaction.ts";
+import { DEFAULT_POLICY } from "@khonsu/core/transactions";
+import type { Refusal } from "../../shard/refusal.ts";
+import type { RowsStep, ShardTransaction, Write } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { onlyRowsOf, rowStepOf, type WriteIntent } from "../write-intent.ts";
+import { type Part, partOf } from "../parts.ts";
+import { missedCommit } from "./current-snapshot.ts";
 
-/** More keys might not fit into a message. */
-const CHECKED_ROWS_MAX = 4096;
+type Requests = ReadonlyMap<number, ShardTransaction>;
+type Conflict = Extract<Refusal, { kind: "conflict" }>;
 
-/** The baseline of an unread key. @throws ClusterError `KHONSU_SNAPSHOT_TOO_OLD` */
-export function snapshotBaseline(
+/** The same object if no write has to change. */
+export function withoutUncheckedResolutions(tx: ClusterState, requests: Requests): Requests {
+  let changed: Map<number, ShardTransaction> | undefined;
+  for (const [shard, request] of requests) {
+    if (!request.writes.some(mayBeAltered) || isChecked(tx, partIn(shard, request))) continue;
+    changed ??= new Map(requests);
+    changed.set(shard, { ...request, writes: request.writes.map(failing) });
+  }
+  return changed ?? requests;
+}
+
+/**
+ * After a write conflict, advances the snapshot past the commits that preceded the transaction.
+ *
+ * @param requests with their own policies
+ * @returns whether the commit has to be sent again
+ * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if the body has to run again
+ */
+export async function checkBaselines(
   tx: ClusterState,
-  write: WriteIntent,
-  shard: number,
-): MaybePromise<"snapshot"> {
-  const { intent, policy } = write;
-  const mayAlter = altersWrite(policy, intent.kind) || onlyRowsOf(intent)?.mayIgnore === true;
-  if (!mayAlter || tx.beforeStart <= tx.snapshot! || tx.reads.shards().every((each) => each === shard))
-    return "snapshot";
-  return refuseOldConflict(tx, write, shard).then(() => "snapshot");
+  requests: Requests,
+  refusal: Conflict,
+): Promise<boolean> {
+  const wasChanged = withoutUncheckedResolutions(tx, requests) !== requests;
+  const isResolved = wasChanged || typeof tx.writes.get(refusal.key)?.policy.onConflict === "function";
+  // `transact` runs the body again, which costs no more.
+  if (!isResolved && tx.isManaged) return false;
+  const parts = Array.from(requests)
+    .filter(([, { writes }]) => writes.some(isBasedOnSnapshot))
+    .map(([shard, request]) => partIn(shard, request))
+    .filter((part) => !isChecked(tx, part));
+  const limits = await Promise.all(parts.map((part) => limitOf(tx, part, refusal)));
+  const limit = Math.max(0, ...limits.map((each) => each ?? 0)) as CommitTimestamp;
+  if (limits.includes(undefined) && isResolved) throw missedCommit();
+  const isAhead = parts.length > 0 && limit > tx.snapshot!;
+  if (!isResolved && (!isAhead || refusal.committedAt > limit)) return false;
+  if (isAhead && !(await tx.current.advanceTo(limit))) throw missedCommit();
+  return isAhead || wasChanged;
 }
 
-async function refuseOldConflict(tx: ClusterState, write: WriteIntent, shard: number): Promise<void> {
-  const version = await tx.newestIdentity(write.key);
-  if (version <= tx.snapshot!) return;
-  const rows = tx.supportsTables(write.key) ? ignorableRows(write) : undefined;
-  const hasChanged = async (since: CommitTimestamp): Promise<boolean> => {
-    if (version <= since || rows?.rows.length === 0) return false;
-    if (rows === undefined) return true;
-    const validation = { ...tx.reads.validationOf(shard, since), reads: [], ranges: [], rows: [rows] };
-    // After `moved` the commit is refused too, and the check is repeated at the new owner.
-    return (await tx.host.shards.ask(shard, { kind: "validate", validation })).kind !== "valid";
-  };
-  if (!(await hasChanged(tx.snapshot!)) || (await hasChanged(tx.beforeStart))) return;
-  tx.observe(version);
-  const message = `Cannot commit: the snapshot lacks an earlier commit of ${JSON.stringify(write.key)}`;
-  throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
+async function limitOf(
+  tx: ClusterState,
+  part: Part,
+  refusal: Conflict,
+): Promise<CommitTimestamp | undefined> {
+  if (await tx.current.knowsHistory(part.shard)) return tx.current.fetchLimit(part);
+  // Such a shard counts every commit as an earlier one, which is too often wrong to fail a transaction for.
+  const isLikelyEarlier = tx.isManaged || refusal.committedAt <= tx.beforeStart;
+  if (isLikelyEarlier && tx.reads.shards().some((shard) => shard !== part.shard))
+    return tx.current.fetchLimit(part);
+  tx.start.noteLimit(part, tx.snapshot!);
+  return tx.snapshot;
 }
 
-/** Undefined if any change of the table counts. */
-function ignorableRows(write: WriteIntent): RowsRead | undefined {
-  const step = rowStepOf(write);
-  if (step?.keyColumn === undefined) return undefined;
-  const keys =
-    step instanceof ClientRows
-      ? step.rows.filter(({ onConflict }) => onConflict === "ignore").map(({ key }) => key)
-      : keysIn(toBatch(step.rows), step.keyColumn, write.key);
-  const rows = keys.filter((key) => key !== null);
-  return rows.length > CHECKED_ROWS_MAX ? undefined : { key: write.key, keyColumn: step.keyColumn, rows };
+function partIn(shard: number, { epoch }: ShardTransaction): Part {
+  return { ...partOf(undefined, shard, undefined), epoch };
+}
+
+function isChecked(tx: ClusterState, part: Part): boolean {
+  return tx.start.isIncluded(part, tx.snapshot!);
+}
+
+function isBasedOnSnapshot({ baseline, operation }: Write): boolean {
+  return operation.kind === "rows"
+    ? operation.steps.some((step) => step.baseline === "snapshot")
+    : baseline === "snapshot";
+}
+
+function mayBeDropped({ baseline, onConflict }: RowsStep): boolean {
+  return baseline === "snapshot" && onConflict === "ignore";
+}
+
+function mayBeAltered({ baseline, onConflict, operation }: Write): boolean {
+  if (operation.kind === "rows") return operation.steps.some(mayBeDropped);
+  if (baseline !== "snapshot" || onConflict === "fail") return false;
+  return altersWrite({ ...DEFAULT_POLICY, onConflict }, operation.kind);
+}
+
+function failing(write: Write): Write {
+  const { operation } = write;
+  if (!mayBeAltered(write)) return write;
+  if (operation.kind !== "rows") return { ...write, onConflict: "fail" };
+  const steps = operation.steps.map(
+    (step): RowsStep => (mayBeDropped(step) ? { ...step, onConflict: "fail" } : step),
+  );
+  return { ...write, operation: { ...operation, steps } };
 }

@@ -207,6 +207,7 @@ type ReadRequestMessage = {
   readonly assumed?: readonly AssumedOutcome[] | undefined;
   readonly keptOf?: number | undefined;
   readonly omitsLargeValues?: boolean | undefined;
+  readonly elapsedUs?: number | undefined;
 };
 export type ReadRequest = ReturnType<typeof hooks.toReadRequest>;
 export const ReadRequest: wire.Codec<ReadRequest> = {
@@ -222,6 +223,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     for (const item of value.assumed ?? wire.NO_ITEMS) wire.writeNested(writer, 8, AssumedOutcome, item);
     if (value.keptOf) writer.presentUint(9, value.keptOf);
     if (value.omitsLargeValues) writer.presentUint(10, value.omitsLargeValues ? 1 : 0);
+    if (value.elapsedUs !== undefined) writer.presentUint(11, value.elapsedUs);
   },
   read(reader) {
     let $time: ReadRequestMessage["time"] | undefined;
@@ -234,6 +236,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     let $assumed: ReadRequestMessage["assumed"] | undefined;
     let $keptOf: ReadRequestMessage["keptOf"] | undefined;
     let $omitsLargeValues: ReadRequestMessage["omitsLargeValues"] | undefined;
+    let $elapsedUs: ReadRequestMessage["elapsedUs"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -247,11 +250,12 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
         case 8: $assumed = wire.append($assumed ?? wire.NO_ITEMS, reader.nested(AssumedOutcome.read)); break;
         case 9: seen = wire.once(reader, seen, 256, "ReadRequest.keptOf"); $keptOf = (reader.uint32()) || undefined; break;
         case 10: seen = wire.once(reader, seen, 512, "ReadRequest.omitsLargeValues"); $omitsLargeValues = (reader.bool()) || undefined; break;
+        case 11: seen = wire.once(reader, seen, 1024, "ReadRequest.elapsedUs"); $elapsedUs = reader.uint(); break;
         default: throw reader.unsupported(`ReadRequest has field ${field}`);
       }
     }
     if ($time === undefined) throw reader.malformed("ReadRequest has no time");
-    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf, omitsLargeValues: $omitsLargeValues };
+    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf, omitsLargeValues: $omitsLargeValues, elapsedUs: $elapsedUs };
     return hooks.toReadRequest(value);
   },
 };
@@ -415,6 +419,7 @@ export type Validation = {
   readonly ranges: readonly KeyRange[];
   readonly epoch?: number | undefined;
   readonly rows?: readonly RowsRead[] | undefined;
+  readonly upTo?: wire.CommitTimestamp | undefined;
 };
 export const Validation: wire.Codec<Validation> = {
   write(writer, value) {
@@ -423,6 +428,7 @@ export const Validation: wire.Codec<Validation> = {
     for (const item of value.ranges) wire.writeNested(writer, 3, KeyRange, item);
     if (value.epoch) writer.presentUint(4, value.epoch);
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 5, RowsRead, item);
+    if (value.upTo !== undefined) writer.presentUint(6, value.upTo);
   },
   read(reader) {
     let $snapshot: Validation["snapshot"] = 0 as wire.CommitTimestamp;
@@ -430,6 +436,7 @@ export const Validation: wire.Codec<Validation> = {
     let $ranges: Validation["ranges"] = wire.NO_ITEMS;
     let $epoch: Validation["epoch"] | undefined;
     let $rows: Validation["rows"] | undefined;
+    let $upTo: Validation["upTo"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -438,11 +445,12 @@ export const Validation: wire.Codec<Validation> = {
         case 3: $ranges = wire.append($ranges, reader.nested(KeyRange.read)); break;
         case 4: seen = wire.once(reader, seen, 8, "Validation.epoch"); $epoch = (reader.uint32()) || undefined; break;
         case 5: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(RowsRead.read)); break;
+        case 6: seen = wire.once(reader, seen, 32, "Validation.upTo"); $upTo = reader.uint() as wire.CommitTimestamp; break;
         default: throw reader.unsupported(`Validation has field ${field}`);
       }
     }
     wire.rising($reads, (item) => item.key, "Validation.reads");
-    const value: wire.Mutable<Validation> = { snapshot: $snapshot, reads: $reads, ranges: $ranges, epoch: $epoch, rows: $rows };
+    const value: wire.Mutable<Validation> = { snapshot: $snapshot, reads: $reads, ranges: $ranges, epoch: $epoch, rows: $rows, upTo: $upTo };
     return value;
   },
 };
@@ -1058,6 +1066,7 @@ export type ReadResponse = {
   readonly entries: readonly ReadEntry[];
   readonly ranges: readonly RangeResult[];
   readonly rows?: readonly FoundRows[] | undefined;
+  readonly awaitsEarlier?: boolean | undefined;
 };
 export const ReadResponse: wire.Codec<ReadResponse> = {
   write(writer, value) {
@@ -1066,6 +1075,7 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
     for (const item of value.entries) wire.writeNested(writer, 3, ReadEntry, item);
     for (const item of value.ranges) wire.writeNested(writer, 4, RangeResult, item);
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 5, FoundRows, item);
+    if (value.awaitsEarlier) writer.presentUint(6, value.awaitsEarlier ? 1 : 0);
   },
   read(reader) {
     let $at: ReadResponse["at"] = 0 as wire.CommitTimestamp;
@@ -1073,6 +1083,7 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
     let $entries: ReadResponse["entries"] = wire.NO_ITEMS;
     let $ranges: ReadResponse["ranges"] = wire.NO_ITEMS;
     let $rows: ReadResponse["rows"] | undefined;
+    let $awaitsEarlier: ReadResponse["awaitsEarlier"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -1081,10 +1092,12 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
         case 3: $entries = wire.append($entries, reader.nested(ReadEntry.read)); break;
         case 4: $ranges = wire.append($ranges, reader.nested(RangeResult.read)); break;
         case 5: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(FoundRows.read)); break;
+        case 6: seen = wire.once(reader, seen, 32, "ReadResponse.awaitsEarlier"); $awaitsEarlier = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ReadResponse has field ${field}`);
       }
     }
     const value: wire.Mutable<ReadResponse> = { kind: "read", at: $at, isNewest: $isNewest, entries: $entries, ranges: $ranges, rows: $rows };
+    if ($awaitsEarlier !== undefined) value.awaitsEarlier = $awaitsEarlier;
     return value;
   },
 };

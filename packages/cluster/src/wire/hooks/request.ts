@@ -9,12 +9,12 @@ import { ShardValue } from "../../shard/values/shard-value.ts";
 type Read = Extract<ShardRequest, { kind: "read" }>;
 type Migration = Extract<ShardRequest, { kind: "migration" }>;
 
-interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoch"> {
+interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoch" | "elapsedUs"> {
   readonly time: ReadTime["kind"];
   readonly timestamp: CommitTimestamp;
 }
 
-export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): ReadMessage {
+export function fromReadRequest({ kind, time, isFresh, request, epoch, elapsedUs }: Read): ReadMessage {
   const { keys, ranges, rows, assumed, keptOf, omitsLargeValues } = request;
   const { kind: timeKind, timestamp } = time;
   return {
@@ -29,6 +29,7 @@ export function fromReadRequest({ kind, time, isFresh, request, epoch }: Read): 
     assumed,
     keptOf,
     omitsLargeValues,
+    elapsedUs,
   };
 }
 
@@ -42,7 +43,11 @@ export function toReadRequest(message: ReadMessage): Read {
   const own = assumed === undefined ? plain : { keys, ranges, assumed };
   const whole = keptOf === undefined ? own : { ...plain, keptOf };
   const request = message.omitsLargeValues ? { ...whole, omitsLargeValues: true } : whole;
-  const read = { kind, time: { kind: time, timestamp }, isFresh, request };
+  const { elapsedUs } = message;
+  if (elapsedUs !== undefined && (time === "newest" || !isFresh))
+    throw malformed("only a read of a snapshot after a read index can include earlier commits");
+  const timed = { kind, time: { kind: time, timestamp }, isFresh, request };
+  const read = elapsedUs === undefined ? timed : { ...timed, elapsedUs };
   return epoch === undefined ? read : { ...read, epoch };
 }
 

@@ -30,6 +30,8 @@ export class Clients {
   readonly snapshots = new Set<Operation>();
   /** The operations that were stale reads from the local node. */
   readonly staleReads = new Set<Operation>();
+  /** The keys whose writes `ignore` has dropped. */
+  readonly dropped = new Map<Operation, readonly string[]>();
   readonly ages = new Ages();
   readonly counts = { transfers: 0, audits: 0 };
   readonly values: RealValues;
@@ -128,6 +130,7 @@ export class Clients {
     const done: Operation = { process, invoke, complete: this.#tick(), outcome, ops };
     this.#note(done, operation);
     this.ages.note(done, beganUs, runtime.scheduler.nowUs, executed.ageMs);
+    if (executed.ignoredKeys?.length) this.dropped.set(done, executed.ignoredKeys);
     if (manner.consistency === "snapshot") this.snapshots.add(done);
     if (manner.consistency === "available") this.staleReads.add(done);
     trace.add(

@@ -19,6 +19,7 @@ export interface ExecutedOnCluster {
   readonly timestamp?: number | undefined;
   /** The maximum age of the data read, in milliseconds, if it was reported to the transaction. */
   readonly ageMs?: number | undefined;
+  readonly ignoredKeys?: readonly string[];
 }
 
 export interface Execution {
@@ -84,6 +85,7 @@ export async function executeOnCluster(
     snapshot,
     timestamp: readOnly ? undefined : commitTimestamp,
     ageMs: tx.age,
+    ignoredKeys,
   };
 }
 

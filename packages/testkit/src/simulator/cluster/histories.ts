@@ -1,7 +1,7 @@
 // Checks the history of a run against the isolation that its profile promises. Strict transactions must be
-// strictly serializable. Together with readers of snapshots they must be serializable. Read committed has its
-// own model, and must see all writes that were acknowledged before the transaction began. Stale reads see
-// each transaction atomically, and are monotonic.
+// strictly serializable. Together with readers of snapshots they must be serializable. The weaker levels have
+// their own models, and must see all writes that were acknowledged before the transaction began. Stale reads
+// see each transaction atomically, and are monotonic.
 
 import {
   checkAtomicView,
@@ -12,6 +12,7 @@ import {
 } from "../../checkers/index.ts";
 import type { History, Operation, Value } from "../../history/index.ts";
 import { ensure } from "../failure.ts";
+import { checkRivals } from "./dropped-writes.ts";
 import { modelOf, type Profile } from "./profiles.ts";
 
 export interface Seen {
@@ -20,14 +21,20 @@ export interface Seen {
   readonly snapshots: ReadonlySet<Operation>;
   /** The operations that were stale reads from the local node. */
   readonly staleReads: ReadonlySet<Operation>;
+  /** The keys whose writes `ignore` has dropped. */
+  readonly dropped?: ReadonlyMap<Operation, readonly string[]>;
 }
 
-export function checkHistory(profile: Profile, { history: all, staleReads, snapshots }: Seen): void {
+/** @param hasDrift whether a clock may have run at a very wrong rate, which TX-60 assumes it does not */
+export function checkHistory(profile: Profile, seen: Seen, hasDrift = false): void {
+  const { dropped = new Map(), history: all, staleReads, snapshots } = seen;
   const model = modelOf(profile);
   if (staleReads.size > 0) checkStaleRead(all);
   const history = all.filter((operation) => !staleReads.has(operation));
   const strict = history.filter((operation) => !snapshots.has(operation));
-  if (profile.isolation === "read-committed") checkFresh(strict);
+  if (profile.isolation === "read-committed" || (profile.isolation === "repeatable-read" && !hasDrift))
+    checkFresh(strict);
+  if (!hasDrift) checkRivals(history, dropped);
   if (model === "strict-serializable") checkModel(history, "serializable");
   checkModel(model === "strict-serializable" ? strict : history, model);
 }
@@ -52,8 +59,8 @@ export function checkModel(history: History, model: Model): void {
 }
 
 /**
- * Checks that under read committed a read of a list shows every append that was acknowledged before its
- * transaction began (TX-24).
+ * Checks that a read of a list shows every append that was acknowledged before its transaction began
+ * (TX-24, TX-59).
  */
 export function checkFresh(history: History): void {
   const appends = history

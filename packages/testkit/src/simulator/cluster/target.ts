@@ -29,6 +29,8 @@ import { TableClients } from "./values/table-clients.ts";
 const OPERATOR_MS = 300;
 /** The faults after which a node cannot determine how old its data is. */
 const AGES_NEED_NONE = ["clock", "crash", "crash-all"];
+/** TX-60 holds if no clock runs faster or slower by more than this. */
+const DRIFT_MAX_PPM = 500;
 /** The errors that may stop a replica when disks fail or are lost, and when members are replaced. */
 const EXPECTED_PROBLEMS: ReadonlySet<unknown> = new Set([
   "KHONSU_STORAGE_FAILED",
@@ -163,7 +165,10 @@ class ClusterSimulation {
     if (isMigrated || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
     this.#requireNoFailure();
-    checkHistory(PROFILES[setup.profile], this.#clients);
+    const hasDrift = events.some(
+      ({ fault }) => fault.kind === "clock" && Math.abs(fault.driftPpm) > DRIFT_MAX_PPM,
+    );
+    checkHistory(PROFILES[setup.profile], this.#clients, hasDrift);
     // A restarted node computes the age from its wall clock, which may be wrong.
     const { counts } = this.#injector;
     if (AGES_NEED_NONE.every((fault) => counts[fault] === undefined)) this.#clients.ages.check();

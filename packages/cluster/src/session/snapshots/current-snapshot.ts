@@ -1,0 +1,177 @@
+/**
+ * Makes a snapshot include the commits that were acknowledged before its transaction began (TX-59). It comes
+ * from the first shard, and the others may be ahead. So each shard is asked how far its earlier commits reach
+ * when the transaction first uses it, and the snapshot advances if it lacks one that matters (TX-61).
+ */
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { ClusterError } from "../../errors.ts";
+import type { ReadTime, ServedResponse, ShardRequest } from "../../ports/messages.ts";
+import { EARLIER_COMMITS_VERSION } from "../../shard/feature-versions.ts";
+import type { ReadRequest } from "../../shard/read.ts";
+import type { Validation } from "../../shard/validate.ts";
+import { earliestOf, FirstReads, type ReadResponse } from "../first-reads.ts";
+import type { Part } from "../parts.ts";
+import { reportedFeatures, type ShardClient, versionOfShard } from "../reported-versions.ts";
+import { ServedReads } from "./served-reads.ts";
+import type { TransactionStart } from "./transaction-start.ts";
+
+/** What a snapshot needs from its transaction. */
+export interface SnapshotOwner {
+  readonly host: ShardClient;
+  readonly start: TransactionStart;
+  readonly isManaged: boolean;
+  readonly isolation: string;
+  snapshot: CommitTimestamp | undefined;
+  /** The time of an ordinary read. */
+  readTime(): ReadTime;
+  /** @param check set for a read after a read index. Its `elapsedUs` is that of the request. */
+  read(part: Part, request: ReadRequest, time: ReadTime, check?: ReadCheck): Promise<ReadResponse>;
+  request(shard: number, request: ShardRequest): Promise<ServedResponse>;
+  validations(): Map<number, Validation>;
+}
+
+export interface ReadCheck {
+  readonly elapsedUs?: number;
+}
+
+/**
+ * A shard cannot tell how long a request took to reach it, and counts the commits of that time as earlier
+ * ones. So it is asked this often before a read fails whose transaction nobody runs again.
+ */
+const CHECKS_MAX = 3;
+const NOTHING: ReadRequest = { keys: [], ranges: [] };
+
+export class CurrentSnapshot {
+  readonly #tx: SnapshotOwner;
+  readonly #served = new ServedReads();
+  /** The shards from which a serializable transaction took its snapshot. Only its commit checks those. */
+  readonly #unchecked = new Set<number>();
+  #firstReads: FirstReads | undefined = undefined;
+  /** Never rejects. */
+  #advancing: Promise<unknown> | undefined = undefined;
+  #hasServed = false;
+
+  constructor(tx: SnapshotOwner) {
+    this.#tx = tx;
+  }
+
+  /** @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` if the snapshot has to advance, and cannot */
+  async fetch(part: Part, request: ReadRequest): Promise<ReadResponse> {
+    const tx = this.#tx;
+    let response = await (tx.snapshot === undefined
+      ? this.#readFirst(part, request)
+      : this.#read(part, request));
+    for (let failures = 0; ; ) {
+      if (this.#advancing !== undefined) await this.#advancing;
+      else if (response.at < tx.snapshot!) response = await this.#read(part, request);
+      else if (earliestOf(response) <= tx.snapshot!) break;
+      else if (!(await this.advanceTo(earliestOf(response)))) {
+        if (tx.isManaged || ++failures === CHECKS_MAX) throw missedCommit();
+        response = await this.#check(part, request, await this.knowsHistory(part.shard));
+      }
+    }
+    this.#hasServed = true;
+    this.#served.add(part, response, request.rows ?? []);
+    return response;
+  }
+
+  /** Whether rows that are read at `snapshot` without `fetch` may be used. If so, it records them. */
+  admits(part: Part, snapshot: CommitTimestamp, rows: NonNullable<ReadRequest["rows"]>): boolean {
+    if (this.#advancing !== undefined) return false;
+    if (!this.#unchecked.has(part.shard) && !this.#tx.start.isIncluded(part, snapshot)) return false;
+    this.#hasServed = true;
+    this.#served.addRows(part, rows);
+    return true;
+  }
+
+  /** Asks the shard for its limit. Undefined while an earlier transaction is undecided there. */
+  async fetchLimit(part: Part): Promise<CommitTimestamp | undefined> {
+    const { start } = this.#tx;
+    if (start.limitOf(part) === undefined)
+      await this.#check(part, NOTHING, await this.knowsHistory(part.shard));
+    return start.limitOf(part);
+  }
+
+  /** Whether the shard tells earlier commits from concurrent ones. It switches to that version if it can. */
+  async knowsHistory(shard: number): Promise<boolean> {
+    const { host } = this.#tx;
+    const request = { wanted: EARLIER_COMMITS_VERSION, mayCall: true };
+    if ((await versionOfShard(host, shard, request)) === undefined) {
+      // That request is sent only once, whereas this one waits for a leader.
+      await this.#tx.request(shard, { kind: "identities", keys: [] });
+      await versionOfShard(host, shard, { ...request, isExact: true });
+    }
+    return reportedFeatures(host.shards, shard).earlierCommits;
+  }
+
+  /** Resolves with false if something that was read differs at `timestamp`. */
+  async advanceTo(timestamp: CommitTimestamp): Promise<boolean> {
+    while (this.#advancing !== undefined) await this.#advancing;
+    if (timestamp <= this.#tx.snapshot!) return true;
+    const advancing = this.#advance(timestamp).finally(() => {
+      this.#advancing = undefined;
+    });
+    this.#advancing = advancing.catch(() => {});
+    return advancing;
+  }
+
+  async #advance(upTo: CommitTimestamp): Promise<boolean> {
+    const tx = this.#tx;
+    // Reads that bypass `fetch` are certified, so the read log is complete by the commit.
+    const validations = this.#hasServed ? this.#served.validations(tx.snapshot!) : tx.validations();
+    const checks = Array.from(validations, async ([shard, validation]) => {
+      if (!(await this.knowsHistory(shard))) return false;
+      const response = await tx.request(shard, { kind: "validate", validation: { ...validation, upTo } });
+      if (response.kind === "moved") tx.host.shards.placement.learn?.(response.layout);
+      return response.kind === "valid";
+    });
+    if ((await Promise.all(checks)).includes(false)) return false;
+    tx.snapshot = upTo;
+    return true;
+  }
+
+  async #readFirst(part: Part, request: ReadRequest): Promise<ReadResponse> {
+    const tx = this.#tx;
+    if (tx.isolation === "serializable") this.#unchecked.add(part.shard);
+    this.#firstReads ??= new FirstReads(true);
+    const first = this.#firstReads;
+    const response = await first.join(this.#read(part, request));
+    const snapshot = await first.snapshot;
+    tx.snapshot ??= snapshot ?? response.at;
+    return response;
+  }
+
+  async #read(part: Part, request: ReadRequest): Promise<ReadResponse> {
+    const tx = this.#tx;
+    const limit = tx.start.limitOf(part);
+    if (limit === undefined && !this.#unchecked.has(part.shard)) {
+      const knowsHistory = await this.knowsHistory(part.shard);
+      // Otherwise any concurrent commit would end a transaction that nobody runs again.
+      if (knowsHistory || tx.isManaged || tx.snapshot === undefined)
+        return this.#check(part, request, knowsHistory);
+    }
+    const time = tx.readTime();
+    return tx.read(
+      part,
+      request,
+      limit !== undefined && limit > time.timestamp ? { ...time, timestamp: limit } : time,
+    );
+  }
+
+  /** A shard that knows no history counts all its commits as earlier ones. */
+  async #check(part: Part, request: ReadRequest, knowsHistory: boolean): Promise<ReadResponse> {
+    const tx = this.#tx;
+    const time = tx.readTime();
+    const response = await (knowsHistory
+      ? tx.read(part, request, time, { elapsedUs: tx.start.elapsedUs })
+      : tx.read(part, request, { ...time, kind: "at-least" }, {}));
+    if (response.awaitsEarlier !== true) tx.start.noteLimit(part, response.at);
+    return response;
+  }
+}
+
+export function missedCommit(): ClusterError {
+  const message =
+    "The snapshot lacks a commit that may have preceded the transaction, and cannot advance to it";
+  return new ClusterError("KHONSU_SERIALIZATION_FAILURE", message, { retryable: true });
+}
