@@ -45,6 +45,13 @@ export function levelCodeOf(error: unknown): unknown {
   return isError(error) && "code" in error ? error.code : undefined;
 }
 
+/** Whether a full disk or quota has caused the error. LevelDB reports that only in its message. */
+export function isLackOfSpace(error: unknown): boolean {
+  if (!isError(error)) return false;
+  const isNamed = /ENOSPC|EDQUOT|no space left|quota exceeded|not enough space/i.test(error.message);
+  return isNamed || isLackOfSpace(error.cause);
+}
+
 /** The caller's signal has ended the wait for the lock of a database. */
 export function waitAborted(location: string, cause: unknown): KhonsuError {
   return new KhonsuError("KHONSU_ABORTED", `The wait for ${location} was aborted by its signal`, { cause });

@@ -6,13 +6,14 @@
 
 import type { AcceptorStorage } from "@khonsu/paxos";
 import { type LevelDatabase, withBinaryEncodings } from "../database.ts";
-import { corrupt, readFailure } from "../failures.ts";
+import { corrupt, quoted, readFailure } from "../failures.ts";
 import { checkFormat, type Format, writeFormat } from "../format.ts";
 import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
 import { openSynced } from "../node/open-database.ts";
 import { decodeHead, encodeHead, type Head, unseal } from "../record.ts";
 import { Totals } from "../totals.ts";
 import { type BatchOperation, WriteBatch } from "../write-batch.ts";
+import { CutGroups } from "./cut-groups.ts";
 import { openWhole } from "./envelope.ts";
 import { FoundRecords } from "./found-records.ts";
 import { addAll, GroupCommit } from "./group-commit.ts";
@@ -29,6 +30,11 @@ export interface AcceptorLogOptions {
    * not rewrite it. The first such file gives the log format 4. Default: never, and so with `over`.
    */
   readonly usesValueFiles?: (() => boolean) | undefined;
+  /**
+   * Whether groups can be recovered although the journal was cut, so that their remaining data can be saved.
+   * Their replicas must not vote. Default: false.
+   */
+  readonly readsCutGroups?: boolean | undefined;
 }
 
 export class LevelAcceptorLog {
@@ -36,6 +42,8 @@ export class LevelAcceptorLog {
   readonly #totals: Totals;
   readonly #commit: GroupCommit;
   readonly #found: FoundRecords;
+  readonly #cut: CutGroups | undefined;
+  readonly #readsCutGroups: boolean;
   readonly #open = new Set<string>();
   #closing: Promise<void> | undefined;
 
@@ -44,8 +52,11 @@ export class LevelAcceptorLog {
     totals: Totals,
     found: FoundRecords,
     batches: number,
-    { onSync }: AcceptorLogOptions,
+    cut: CutGroups | undefined,
+    { onSync, readsCutGroups = false }: AcceptorLogOptions,
   ) {
+    this.#cut = cut;
+    this.#readsCutGroups = readsCutGroups;
     this.#database = database;
     this.#totals = totals;
     this.#found = found;
@@ -89,7 +100,8 @@ export class LevelAcceptorLog {
       const found = new FoundRecords(database);
       const head = await verify(database, location === undefined ? [LOG_FORMAT] : LOG_FORMATS, totals, found);
       await files?.recover();
-      return new LevelAcceptorLog(database, totals, found, head.timestamp, options);
+      const cut = location === undefined ? undefined : await CutGroups.open(location, found.names);
+      return new LevelAcceptorLog(database, totals, found, head.timestamp, cut, options);
     } catch (error) {
       await database.close();
       throw readFailure(error);
@@ -101,12 +113,26 @@ export class LevelAcceptorLog {
     return this.#commit.writingMs;
   }
 
+  /** Whether a write has failed for lack of disk space. Later ones fail too, until the log is reopened. */
+  get isOutOfSpace(): boolean {
+    return this.#commit.isOutOfSpace;
+  }
+
+  /** AL-9: whether `group` may have lost acknowledged writes, because the journal was cut. */
+  isCut(group: string): boolean {
+    return this.#cut?.has(group) ?? false;
+  }
+
   /**
    * The log of `group`, empty if it is new. Only one replica at a time may use it. It can be opened again
    * after it was closed.
+   *
+   * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the group `isCut`, until it is removed
    */
   group(group: string): AcceptorStorage {
     this.#requireFree(group);
+    if (this.isCut(group) && !this.#readsCutGroups)
+      throw corrupt(`the journal was cut, so the log of ${quoted(group)} may lack acknowledged writes`);
     this.#open.add(group);
     const onClose = () => this.#open.delete(group);
     return new GroupLog(this.#database, group, this.#totals, this.#commit, this.#found, onClose);
@@ -131,6 +157,7 @@ export class LevelAcceptorLog {
     // The totals must change in the same turn of the event loop in which the operations are submitted.
     for (const { checksum, bytes } of removed) this.#totals.remove(checksum, bytes);
     await this.#commit.write(addAll(operations));
+    await this.#cut?.remove(group);
   }
 
   /** Waits for pending writes, and closes the database. A second call does nothing. */

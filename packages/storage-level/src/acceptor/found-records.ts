@@ -5,7 +5,7 @@
 import type { LevelDatabase } from "../database.ts";
 import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";
 import { type Opened, openWhole } from "./envelope.ts";
-import { groupIn, integerIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
+import { groupIn, integerIn, LOG_TAG, nameInKeys, rangeOf } from "./log-keys.ts";
 
 export interface FoundWrite extends Opened {
   readonly sequence: number;
@@ -43,6 +43,11 @@ export class FoundRecords {
     return checksum;
   }
 
+  /** The groups whose records are still cached, as in `nameInKeys`. */
+  get names(): string[] {
+    return [...this.#groups.keys()];
+  }
+
   /** The records of a group. After the first call they are read from the database. */
   async take(group: string): Promise<FoundGroup> {
     const known = this.forget(group);
@@ -56,7 +61,7 @@ export class FoundRecords {
 
   /** Removes and returns the cached records of the group. */
   forget(group: string): FoundGroup | undefined {
-    const name = groupIn(logKeysOf(group)(0));
+    const name = nameInKeys(group);
     const found = this.#groups.get(name);
     this.#groups.delete(name);
     return found;

@@ -5,7 +5,7 @@
  * written in call order, each of them atomically, and each ends with the head record (AL-1, AL-3).
  */
 import type { LevelDatabase } from "../database.ts";
-import { failed } from "../failures.ts";
+import { failed, isLackOfSpace } from "../failures.ts";
 import { HEAD_KEY } from "../key-codec.ts";
 import { encodeHead } from "../record.ts";
 import type { Totals } from "../totals.ts";
@@ -62,6 +62,10 @@ export class GroupCommit {
   /** How long the batch in progress has taken so far; 0 if there is none. */
   get writingMs(): number {
     return this.#begunAt === undefined ? 0 : performance.now() - this.#begunAt;
+  }
+
+  get isOutOfSpace(): boolean {
+    return isLackOfSpace(this.#failure);
   }
 
   /**

@@ -8,9 +8,12 @@ import { corrupt } from "../failures.ts";
 import { type Format, formatIn, isSame, writeFormat } from "../format.ts";
 import type { JournalLimits } from "../journal/journal.ts";
 import { type Below, JournaledDatabase } from "../journal/journaled-database.ts";
-import { readJournal } from "../journal/read-journal.ts";
-import { FORMAT_KEY } from "../key-codec.ts";
+import { type JournalContents, readJournal } from "../journal/read-journal.ts";
+import { FORMAT_KEY, HEAD_KEY } from "../key-codec.ts";
+import { decodeHead, unseal } from "../record.ts";
 import { WriteBatch } from "../write-batch.ts";
+import { CutGroups } from "./cut-groups.ts";
+import { ExtentFile, isCut } from "./extent-file.ts";
 
 /** LevelDB has the whole log. */
 export const LOG_FORMAT: Format = { format: "khonsu-acceptor-log", version: 2 };
@@ -37,8 +40,14 @@ export async function withJournal(
   const said = formatIn((await database.getMany([FORMAT_KEY]))[0]);
   const format = said && LOG_FORMATS.find((known) => isSame(known, said));
   if (format === undefined) return undefined;
-  const contents = await readJournal(location);
+  let contents = await readJournal(location);
   if (contents === undefined && format !== LOG_FORMAT) throw corrupt(`the journal in ${location} is lost`);
+  if (contents !== undefined && format !== LOG_FORMAT) {
+    const isOvertaken = await isBehind(contents, database);
+    if (isOvertaken || (await isCut(location, contents))) await CutGroups.markAll(location);
+    // A replay would undo a part of the later batches.
+    if (isOvertaken) contents = { ...contents, records: [] };
+  }
   const below: Below = {
     database: { ...database, batch: (operations) => database.batch(operations, SYNCED) },
     flush: async () => {},
@@ -47,27 +56,41 @@ export async function withJournal(
     contents === undefined
       ? await JournaledDatabase.create(location, below, limits)
       : await JournaledDatabase.resume(location, contents, below, limits);
+  let extent: ExtentFile | undefined;
   try {
+    extent = new ExtentFile(location);
+    await extent.note(journaled.extent);
     if (format === LOG_FORMAT) await mark(journaled, JOURNALED_LOG_FORMAT);
   } catch (error) {
+    await extent?.close();
     await journaled.withoutJournal();
     throw error;
   }
-  return untilClosed(journaled, format === FILES_LOG_FORMAT ? format : LOG_FORMAT);
+  return untilClosed(journaled, extent, format === FILES_LOG_FORMAT ? format : LOG_FORMAT);
+}
+
+/** AL-8: whether LevelDB has a later batch than the last one of the journal, which had that batch first. */
+async function isBehind({ records }: JournalContents, database: LevelDatabase): Promise<boolean> {
+  const last = records.at(-1)?.at(-1);
+  if (last?.type !== "put" || Buffer.compare(last.key, HEAD_KEY) !== 0) return false;
+  const [stored] = await database.getMany([HEAD_KEY]);
+  if (stored === undefined || unseal(HEAD_KEY, stored) === undefined) return false;
+  return decodeHead(stored)!.timestamp > decodeHead(last.value)!.timestamp;
 }
 
 /** The database whose `close` empties the journal. Nothing may enter the journal after that. */
-function untilClosed(journaled: JournaledDatabase, closedFormat: Format): JournaledLog {
+function untilClosed(journaled: JournaledDatabase, extent: ExtentFile, closedFormat: Format): JournaledLog {
   let last = Promise.resolve();
   let isClosed = false;
   const unlessClosed = (write: () => Promise<void>) => {
     last = isClosed ? Promise.reject(new Error("The log is closed")) : write();
     return last;
   };
+  const noteExtent = () => extent.note(journaled.extent);
   return {
     pristine: false,
     isJournaled: true,
-    batch: (operations) => unlessClosed(() => journaled.batch(operations)),
+    batch: (operations) => unlessClosed(() => journaled.batch(operations).then(noteExtent)),
     advanceFormat: () =>
       unlessClosed(async () => {
         if (closedFormat !== FILES_LOG_FORMAT) await mark(journaled, FILES_LOG_FORMAT);
@@ -79,6 +102,7 @@ function untilClosed(journaled: JournaledDatabase, closedFormat: Format): Journa
       isClosed = true;
       // If the disk fails here, the log keeps its version and its journal, as after a crash.
       await last.then(() => mark(journaled, closedFormat)).catch(() => {});
+      await extent.close();
       await journaled.close();
     },
   };

@@ -46,6 +46,11 @@ export function groupIn(key: Uint8Array): string {
   return view.toString("latin1", 1, key.byteLength - integers * INTEGER_BYTES);
 }
 
+/** The result of `groupIn` for the keys of this group. */
+export function nameInKeys(group: string): string {
+  return groupIn(logKeysOf(group)(0));
+}
+
 /** The last `count` numbers in a key. */
 export function integersIn(key: Uint8Array, count: number): number[] {
   const view = Buffer.from(key.buffer, key.byteOffset, key.byteLength);

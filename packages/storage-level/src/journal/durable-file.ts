@@ -8,27 +8,34 @@ import { mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /** The number of bytes by which the file grows. */
-const ROOM_BYTES = 2 ** 18;
+export const ROOM_BYTES = 2 ** 18;
 
 /** On Linux this flag combines a write and its `fdatasync` into one system call. */
 const DSYNC: number = process.platform === "linux" ? constants.O_DSYNC : 0;
 
 export class DurableFile {
   readonly #file: number;
-  /** The size of the file. */
+  readonly #stepBytes: number;
   #room: number;
 
   /** Opens the file at `path` for reading and writing, or creates it. */
-  constructor(path: string) {
+  constructor(path: string, stepBytes = ROOM_BYTES) {
     this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT | DSYNC, 0o644);
-    this.#room = fstatSync(this.#file).size;
+    this.#stepBytes = stepBytes;
+    // A step that a crash has interrupted is repeated, so that acknowledged bytes lie in whole steps (AL-8).
+    this.#room = Math.floor(fstatSync(this.#file).size / stepBytes) * stepBytes;
+  }
+
+  /** The size of the file, in whole steps. */
+  get size(): number {
+    return this.#room;
   }
 
   /** Writes `bytes` at offset `at`. After a rejection any part of them may be in the file. */
   write(bytes: Buffer, at: number): Promise<void> {
     const end = at + bytes.byteLength;
     if (end <= this.#room) return this.#write(bytes, at);
-    const grown = Math.ceil(end / ROOM_BYTES) * ROOM_BYTES;
+    const grown = Math.ceil(end / this.#stepBytes) * this.#stepBytes;
     const zeros = Buffer.alloc(grown - end);
     return this.#write(Buffer.concat([bytes, zeros]), at).then(() => {
       this.#room = grown;

@@ -81,6 +81,10 @@ export class JournalFile {
     return this.#end;
   }
 
+  get size(): number {
+    return this.#file.size;
+  }
+
   /** Resets the file, so that it has no records. */
   async begin(version: JournalVersion, first: number, settled: number): Promise<void> {
     const salt = randomBytes(4).readUInt32LE(0);

@@ -25,6 +25,14 @@ export interface JournalLimits {
 
 export const JOURNAL_LIMITS: JournalLimits = { fileBytesMax: 2 ** 23, batchBytesMax: 2 ** 20 };
 
+/** How far a journal has been written. No part of it ever decreases. */
+export interface JournalExtent {
+  /** The number of the next record. */
+  readonly next: number;
+  /** The sizes of both files, by index. */
+  readonly sizes: readonly [number, number];
+}
+
 const SPARE_BYTES = 2 ** 19;
 
 /** Resolves once all batches whose `append` has resolved are in LevelDB's tables on disk. */
@@ -82,6 +90,11 @@ export class Journal {
   /** Whether all records are in LevelDB's tables on disk. */
   get isEmpty(): boolean {
     return this.#current.header.settled === this.#next;
+  }
+
+  /** It is durable while no `append` is in progress. */
+  get extent(): JournalExtent {
+    return { next: this.#next, sizes: [this.#files[0].size, this.#files[1].size] };
   }
 
   get version(): JournalVersion {

@@ -6,7 +6,7 @@
  */
 import type { BatchOptions, LevelDatabase } from "../database.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import { JOURNAL_LIMITS, Journal, type JournalLimits } from "./journal.ts";
+import { JOURNAL_LIMITS, Journal, type JournalExtent, type JournalLimits } from "./journal.ts";
 import { bytesOf } from "./journal-record.ts";
 import type { JournalContents } from "./read-journal.ts";
 
@@ -71,6 +71,10 @@ export class JournaledDatabase implements LevelDatabase {
     const journal = Journal.resume(location, contents, limits);
     await journal.clear(below.flush);
     return new JournaledDatabase(below, journal, limits);
+  }
+
+  get extent(): JournalExtent {
+    return this.#journal.extent;
   }
 
   /** The database without its journal. Only valid directly after `resume`, when the journal is empty. */

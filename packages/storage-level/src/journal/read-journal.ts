@@ -24,6 +24,9 @@ export interface JournalContents {
   readonly next: number;
   /** The records that may be missing in LevelDB. */
   readonly records: readonly BatchOperation[][];
+  /** The offset after the last record of the newer file, and the bytes from there to the end of that file. */
+  readonly end: number;
+  readonly rest: Buffer;
 }
 
 /**
@@ -42,26 +45,26 @@ export async function readJournal(location: string): Promise<JournalContents | u
   const [older, newer] = newest === 0 ? [b, a] : [a, b];
   const records: BatchOperation[][] = [];
   if (older.first < newer.first && newer.settled < newer.first) {
-    const end = readRecords(files[1 - newest]!, older, newer.settled, records, location);
-    if (older.first > newer.settled || end !== newer.first)
-      throw damaged(location, `records ${end} to ${newer.first - 1} are missing`);
+    const { next } = readRecords(files[1 - newest]!, older, newer.settled, records, location);
+    if (older.first > newer.settled || next !== newer.first)
+      throw damaged(location, `records ${next} to ${newer.first - 1} are missing`);
   }
-  const next = readRecords(files[newest]!, newer, newer.settled, records, location);
-  return { headers: [a, b], newest, next, records };
+  const { end, next } = readRecords(files[newest]!, newer, newer.settled, records, location);
+  return { headers: [a, b], newest, next, records, end, rest: files[newest]!.subarray(end) };
 }
 
 function hasRecords(file: Buffer | undefined): boolean {
   return file?.subarray(FILE_HEADER_BYTES).some((byte) => byte !== 0) ?? false;
 }
 
-/** Adds the records of the file starting at number `from`, and returns the number after the last one. */
+/** Adds the records of the file starting at number `from`, and returns the position after the last. */
 function readRecords(
   file: Buffer,
   { version, first, salt }: FileHeader,
   from: number,
   records: BatchOperation[][],
   location: string,
-): number {
+): Pick<JournalContents, "end" | "next"> {
   const format = RECORD_FORMATS[version];
   let at = FILE_HEADER_BYTES;
   for (let sequence = first; ; sequence++) {
@@ -70,7 +73,7 @@ function readRecords(
     if (end === undefined) {
       if (format.hasRecordAfter(file, position))
         throw damaged(location, `record ${sequence} cannot be read, and others follow it`);
-      return sequence;
+      return { end: at, next: sequence };
     }
     if (sequence >= from) records.push(format.decode(file, at));
     at = end;

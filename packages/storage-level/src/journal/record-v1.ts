@@ -74,6 +74,11 @@ export const RECORD_V1: RecordFormat = {
   },
 };
 
+/** Whether `bytes` begin with the header of this record, or are too few to tell. */
+export function mayBeginRecord(bytes: Buffer, sequence: number): boolean {
+  return bytes.byteLength < HEADER_BYTES || readUint64(bytes, 8) === sequence;
+}
+
 function alignedUp(bytes: number): number {
   return Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
 }

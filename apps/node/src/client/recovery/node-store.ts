@@ -23,7 +23,11 @@ export async function openNodeFolder(folder: string): Promise<StoreClient> {
   const copy = await copyOfLogs(folder);
   const remove = atEnd(() => rmSync(copy, { recursive: true, force: true }));
   const damaged = new Map<number, number>();
-  const groups = groupsIn(copy, (group, entry) => damaged.set(group, entry));
+  const cut = new Set<number>();
+  const groups = groupsIn(copy, {
+    onCut: (group) => cut.add(group),
+    onDamaged: (group, entry) => damaged.set(group, entry),
+  });
   let stopped: StoppedNode | undefined;
   const close = async () => {
     stopped?.close();
@@ -37,7 +41,7 @@ export async function openNodeFolder(folder: string): Promise<StoreClient> {
       runtime: systemRuntime,
       wallClock: Date.now,
     });
-    for (const line of notesOn(stopped, damaged)) process.stderr.write(`khonsu: ${printable(line)}\n`);
+    for (const line of notesOn(stopped, damaged, cut)) process.stderr.write(`khonsu: ${printable(line)}\n`);
     if (stopped.shards.length === 0) throw absent(`The node in ${folder} has no data of any shard`);
     return storeOver(stopped, close);
   } catch (error) {
@@ -65,10 +69,12 @@ async function copyOfLogs(folder: string): Promise<string> {
 /**
  * Notes on the data that the folder may lack.
  * @param damaged the first damaged entry, by group
+ * @param cut the groups whose journal was cut
  */
 function notesOn(
   { failures, missingShards, node, shards }: StoppedNode,
   damaged: ReadonlyMap<number, number>,
+  cut: ReadonlySet<number>,
 ): string[] {
   const nameOf = (group: number) => (group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`);
   const notes = [
@@ -82,6 +88,7 @@ function notesOn(
       ([group, entry]) =>
         `the log of ${nameOf(group)} is damaged at entry ${entry}. ALL ITS LATER CHANGES ARE MISSING`,
     ),
+    ...Array.from(cut, (group) => `the log of ${nameOf(group)} was cut. ITS LAST CHANGES MAY BE MISSING`),
   ];
   const elsewhere = "Read them from the folder of another node";
   if (missingShards === undefined)

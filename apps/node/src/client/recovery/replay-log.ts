@@ -13,7 +13,10 @@ const POLL_MS = 5;
 const IDLE_POLLS_MAX = 2000;
 
 /** The groups in `directory`. Opening them modifies it, so it must be a copy. */
-export function groupsIn(directory: string, onDamaged: PaxosGroupsOptions["onDamaged"]): PaxosGroups {
+export function groupsIn(
+  directory: string,
+  reports: Required<Pick<PaxosGroupsOptions, "onCut" | "onDamaged">>,
+): PaxosGroups {
   const bootstrap = [{ node: 1, address: "127.0.0.1:0" }];
   const defaults = resolveConfig({ node: 1, cluster: "stopped", data: directory, bootstrap });
   return new PaxosGroups({
@@ -24,7 +27,7 @@ export function groupsIn(directory: string, onDamaged: PaxosGroupsOptions["onDam
     onRecovered: withAcceptedEntries,
     send: () => {},
     onSync: () => {},
-    onDamaged,
+    ...reports,
     onFenced: () => {},
   });
 }

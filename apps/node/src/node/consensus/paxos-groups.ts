@@ -44,6 +44,8 @@ export interface PaxosGroupsOptions {
   readonly onSync: (milliseconds: number) => void;
   /** Reports that the log of a group is damaged at an entry, when the group is opened. */
   readonly onDamaged: (group: number, entry: number) => void;
+  /** For disaster recovery: reports a group whose journal was cut. Default: such a group is not opened. */
+  readonly onCut?: (group: number) => void;
   /** Reports that a group has stopped permanently. */
   readonly onFenced: (group: number, error: PaxosError) => void;
 }
@@ -69,12 +71,13 @@ export class PaxosGroups implements HostedGroups {
   }
 
   async start(): Promise<void> {
-    const { directory, onSync } = this.#options;
+    const { directory, onCut, onSync } = this.#options;
     await claimLogs(directory, "paxos");
     // Files would prevent a downgrade of this node, so they wait until one of its shards does that too.
     const usesValueFiles = () =>
       [...this.#groups.values()].some(({ application }) => application.excludesEarlierReleases?.());
-    this.#disk = await LevelAcceptorLog.open(directory, { onSync, usesValueFiles });
+    const readsCutGroups = onCut !== undefined;
+    this.#disk = await LevelAcceptorLog.open(directory, { onSync, readsCutGroups, usesValueFiles });
   }
 
   readonly open = async (
@@ -84,7 +87,8 @@ export class PaxosGroups implements HostedGroups {
   ): Promise<Consensus> => {
     const { runtime, limits, tickMs } = this.#options;
     const storage = this.#disk!.group(nameOf(group));
-    const { onRecovered } = this.#options;
+    const { onCut, onRecovered } = this.#options;
+    if (this.#disk!.isCut(nameOf(group))) onCut?.(group);
     if (onRecovered !== undefined) {
       const recover = storage.recover.bind(storage);
       storage.recover = () => recover().then(onRecovered);
