@@ -39,7 +39,7 @@ async function crashed(count: number) {
     ends.push((await readJournal(live))!.end);
   }
   // A read passes the journal's batches to LevelDB, which could otherwise be writing during the copy.
-  if (count * 30_000 > 2 ** 20) await storage.readEntries(1 as Slot, 1 as Slot);
+  if (count * 30_000 > 2 ** 20) await storage.readEntries!(1 as Slot, 1 as Slot);
   const { next } = (await readJournal(live))!;
   await expect.poll(async () => (await readFile(join(live, "EXTENT"))).readUInt32LE(8)).toBe(next);
   await copyDatabase(live, location);

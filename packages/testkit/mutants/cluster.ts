@@ -265,6 +265,41 @@ const CLIENTS: readonly Mutant[] = [
   },
 ];
 
+const NODES: readonly Mutant[] = [
+  {
+    name: "tx-63-followers-ignored",
+    description: "A leader with room accepts data although its followers are full.",
+    file: cluster("member/room-monitor.ts"),
+    search: "if (shortage !== undefined || this.#isReportedFull) this.#report(shortage);",
+    replace: "if (this.#isReportedFull) this.#report(undefined);",
+    profile: "full",
+  },
+  {
+    name: "tx-64-full-leader-stays",
+    description: "A full node keeps its leaderships.",
+    file: cluster("member/room-monitor.ts"),
+    search: "if (!isFull(self) || isClosed()) return;",
+    replace: "if (self > 0 || isClosed()) return;",
+    profile: "full",
+  },
+  {
+    name: "pl-12-logs-stay-stopped",
+    description: "Replicas that have found the disk full do not restart.",
+    file: cluster("directory/replica-keeper.ts"),
+    search: "this.#options.logRecovery?.isDue()",
+    replace: "this.#options.logRecovery?.isDue() === null",
+    profile: "full",
+  },
+  {
+    name: "pl-11-ready-without-votes",
+    description: "A node is ready while its replicas are still being added.",
+    file: cluster("member/readiness.ts"),
+    search: "return hasReplica(voters, replica) && consensus",
+    replace: "return consensus",
+    profile: "lost-data",
+  },
+];
+
 export const clusterMutants: MutantSuite = {
   packages: ["app", "cluster", "2pc", "core", "hash-ring", "paxos", "testkit"],
   trial: {
@@ -274,7 +309,7 @@ export const clusterMutants: MutantSuite = {
     seedsMax: 400,
     minutesMax: 2,
   },
-  mutants: [...shardMutants.mutants.filter(isOfProduct).map(forCluster), ...CLIENTS].filter(
+  mutants: [...shardMutants.mutants.filter(isOfProduct).map(forCluster), ...CLIENTS, ...NODES].filter(
     ({ name }) => !KNOWN_GAPS.includes(name),
   ),
 };

@@ -32,7 +32,7 @@ export function clientAccess(
   const { heldBytesMax, callBytesTotalMax, replyBytesMax } = DEFAULT_CLIENT_LIMITS;
   return clientRoutes({
     shards: meter.shards(node.router),
-    coordinator: meter.coordinator(withResourceGuard(node.coordinators, resources)),
+    coordinator: meter.coordinator(withResourceGuard(node, resources)),
     clock: node.clock,
     runtime: systemRuntime,
     describe: () => describe(config, directory.state),

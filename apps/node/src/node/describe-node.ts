@@ -58,6 +58,7 @@ export function describeNode(sources: StatusSources): NodeStatus {
     usage: usages.get(shard) ?? null,
   }));
   const problems = [...sources.problems, ...problemsOf(shards, sources)];
+  const fullBecause = member?.node.fullNodes.measure() ?? null;
   return {
     format: 1,
     node: config.node,
@@ -70,7 +71,12 @@ export function describeNode(sources: StatusSources): NodeStatus {
     now,
     ready: problems.length === 0,
     problems,
-    warnings: [...(sources.groups.warnings ?? []), ...(sources.warnings ?? [])],
+    warnings: [
+      ...(fullBecause === null ? [] : [`it is full: ${fullBecause}`]),
+      ...(sources.groups.warnings ?? []),
+      ...(sources.warnings ?? []),
+    ],
+    fullBecause,
     needsMajority: sources.groups.needsMajority,
     clock: describeClock(shards, now),
     placement: {
@@ -145,13 +151,14 @@ type Replica = NonNullable<ReturnType<ClusterNode["replicaOf"]>>;
 
 function describeReplica(
   { leader: _, ...report }: GroupReport,
-  { log, advisoryLocks: locks }: Replica,
+  { log, advisoryLocks: locks, fullBecause }: Replica,
   { comparison, member }: StatusSources,
 ): HostedShardStatus {
   const { machine, shard } = log;
   const stalled = member?.stalledMigration;
   return {
     ...report,
+    refusesData: fullBecause !== undefined,
     inDoubt: machine.preparedCount,
     turns: { waiting: locks.waiting, held: locks.held, ...locks.counters },
     clock: machine.clock,
@@ -186,14 +193,24 @@ function problemsOf(
   }
   const closed = shards.filter(({ here, replicas }) => here === null && replicas.includes(config.node));
   if (closed.length > 0) problems.push(`no replica is open for ${list(closed)}`);
-  for (const { shard } of closed) {
-    const failure = openFailures.get(shard);
-    if (failure instanceof Error) problems.push(`shard ${shard} could not be opened: ${failure.message}`);
+  // The record names the replicas also while the directory is not known.
+  for (const { group } of member?.record.current.replicas ?? []) {
+    const failure = groups.report(group) === undefined ? openFailures.get(group) : undefined;
+    const name = group === DIRECTORY_GROUP ? "the directory" : `shard ${group}`;
+    if (failure instanceof Error) problems.push(`${name} could not be opened: ${failure.message}`);
   }
   const open = shards.filter(({ here }) => here?.fencedBecause === null);
-  // Nothing depends on a replica that is being added, so it does not take the node out of service.
+  // A replica that is added to a node that was ready does not take it out of service.
   const replaying = open.filter(({ here }) => here!.recovering && !JOINING.has(here!.role));
   if (replaying.length > 0) problems.push(`the log of ${list(replaying)} is still being replayed`);
+  const awaited = member?.directory.state === undefined ? [] : member.awaitedGroups;
+  const named = new Set([...closed, ...replaying]);
+  const joining = shards.filter((each) => awaited.includes(each.shard) && !named.has(each));
+  const names = [
+    ...(joining.length > 0 ? [list(joining)] : []),
+    ...(awaited.includes(DIRECTORY_GROUP) ? ["the directory"] : []),
+  ];
+  if (names.length > 0) problems.push(`it has yet to get its data and vote for ${names.join(" and ")}`);
   // A leader that is partitioned from its followers does not notice that on its own.
   const isLost = ({ replicas }: ShardStatusReport): boolean =>
     groups.needsMajority && 2 * replicas.filter(isReached).length <= replicas.length;

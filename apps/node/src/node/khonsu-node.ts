@@ -93,6 +93,8 @@ export class KhonsuNode implements RunningNode {
   readonly #groups: HostedGroups;
   readonly #reporter: ClusterReporter;
   readonly #held = new HeldResponses({ runtime: systemRuntime });
+  /** The disk of the logs; undefined if they are elsewhere. */
+  readonly #disk: FreeSpace | undefined;
   readonly #resources: ResourceGuard;
   readonly #startedAt = Date.now();
   #peers: PeerNetwork | undefined;
@@ -121,13 +123,10 @@ export class KhonsuNode implements RunningNode {
     this.#peerProtocol = peerProtocol;
     const { cluster, data, limits, log, node } = config;
     const { memoryPercent = MEMORY_PERCENT_DEFAULT } = limits;
+    this.#disk = config.consensus.kind === "etcd" ? undefined : new FreeSpace(data);
     this.#resources = new ResourceGuard({
       memoryPercent,
-      disk: new FreeSpace(data),
-      storedBytes: (key) =>
-        this.#member?.node.replicas
-          .map(({ log }) => log.machine.versions.newest(key)?.value?.byteLength)
-          .find((bytes) => bytes !== undefined),
+      disk: this.#disk,
       logsFull: () => this.#groups.fullBecause,
       now: systemRuntime.now,
     });
@@ -140,7 +139,7 @@ export class KhonsuNode implements RunningNode {
       // Pieces of checkpoints are sent separately, so that they do not delay other messages.
       send: (to, group, message, options) => this.#peers?.send(to, group, message, options),
       onSync: (milliseconds) => this.#telemetry.onSync(milliseconds),
-      onFenced: (group, error) => this.#telemetry.onFenced(group, error),
+      onFenced: (group, error) => this.#telemetry.onFenced(group, error, this.#groups.isOutOfSpace),
     });
     this.#reporter = new ClusterReporter({
       status: () => this.status(),
@@ -224,7 +223,7 @@ export class KhonsuNode implements RunningNode {
     return new ClusterSession({
       shards: wrap(meter.shards(node.router)),
       coordinator: meter.coordinator(
-        limited(withResourceGuard(node.coordinators, this.#resources), this.#config.limits.messageBytes),
+        limited(withResourceGuard(node, this.#resources), this.#config.limits.messageBytes),
       ),
       clock: node.clock,
       runtime: systemRuntime,
@@ -480,6 +479,14 @@ export class KhonsuNode implements RunningNode {
         refusal: (addedBytes, totalBytes) => this.#resources.uploadRefusal(addedBytes, totalBytes),
       },
       hasMemoryFor: (estimate) => this.#resources.hasMemoryFor(estimate),
+      measureShortage: (addedBytes) => this.#resources.shortage(addedBytes),
+      logRecovery: {
+        isDue: () => this.#groups.isOutOfSpace === true && this.#disk?.shortage() === undefined,
+        run: async () => {
+          await this.#groups.reopen?.();
+          log.info("the disk has room again, and the replicas restart");
+        },
+      },
     });
     await member.record.countStart(Math.floor(systemRuntime.random() * 2 ** 32), Date.now());
     // Set before this node listens, so that no link is made without the check of its disk.

@@ -28,14 +28,16 @@ export interface NodeStatus {
   readonly startedAt: number;
   readonly now: number;
   /**
-   * Whether the node serves. All its replicas take part, none is fenced, and each shard that it has a replica
-   * of has a known leader.
+   * Whether the node serves. All its replicas have their data and vote, none is fenced, and each shard that
+   * it has a replica of has a known leader.
    */
   readonly ready: boolean;
   /** The reasons why the node is not ready, as text; empty if it is. */
   readonly problems: readonly string[];
   /** Problems that need attention although the node serves, as text. */
   readonly warnings?: readonly string[];
+  /** What the node is short of if it has no room for more data, as text; otherwise null. */
+  readonly fullBecause?: string | null;
   /** False if one replica keeps a shard working, as with the logs in etcd. Default: true. */
   readonly needsMajority?: boolean;
   readonly clock: ClockStatus;
@@ -199,6 +201,8 @@ export interface HostedShardStatus {
   readonly damagedAt?: number | null;
   /** Whether the replica cannot write its log, because its disk hangs or etcd does not answer. */
   readonly logStalled?: boolean;
+  /** Whether the shard refuses new data, because too few of its replicas have room. */
+  readonly refusesData?: boolean;
   /**
    * How many slices of keys this node has compared with other replicas as the leader, and the nodes whose
    * contents differ from its own.

@@ -1,13 +1,11 @@
 /**
- * Rejects transactions that add data while a node has little memory or disk space left. All values of its
- * shards are in memory, so the system would otherwise kill the process, and again after each restart. Reads
- * and deletions continue, and data is accepted again as soon as there is room.
+ * Finds out whether a node has too little memory or disk space left for more data. All values of its shards
+ * are in memory, so the system would otherwise kill the process, and again after each restart. The shards
+ * decide from this which transactions they refuse (TX-63).
  */
 
 import { getHeapStatistics } from "node:v8";
-import { ClusterError, type CommitCoordinator, type MemoryEstimate } from "@khonsu/cluster";
-import type { ShardTransaction } from "@khonsu/cluster/internal";
-import { decodeBatches } from "@khonsu/core/values";
+import { ClusterError, type ClusterNode, type CommitCoordinator, type MemoryEstimate } from "@khonsu/cluster";
 import type { FreeSpace } from "@khonsu/storage-level/internal";
 import { collectGarbage, usableHeapBytes, usedHeapBytes, youngBytes } from "./heap.ts";
 import { memoryLimit } from "./memory-limit.ts";
@@ -22,11 +20,10 @@ export interface MemoryUse {
 export interface ResourceGuardOptions {
   /** The share of the memory, in percent, above which no data is added. */
   readonly memoryPercent: number;
-  readonly disk: Pick<FreeSpace, "refusal">;
+  /** Undefined if the node keeps no logs on its disk. */
+  readonly disk?: Pick<FreeSpace, "shortage"> | undefined;
   /** Default: that of this process. */
   readonly memory?: () => MemoryUse;
-  /** The size of the value of a key; undefined if this node has no replica of it. */
-  readonly storedBytes?: (key: string) => number | undefined;
   /** Why the logs accept no entry at all, not even a deletion. Default: they always do. */
   readonly logsFull?: () => string | undefined;
   /** In milliseconds. */
@@ -41,8 +38,6 @@ const ADDED_BYTES_MAX = 2 ** 20;
  * An estimate of the memory that V8 does not count: the program's code, and the LevelDB and network buffers.
  */
 const NATIVE_BYTES = 64 * 2 ** 20;
-/** The approximate memory overhead of a write, excluding its key and rows. */
-const WRITE_BYTES = 512;
 
 /** The commit of an upload may combine its pieces and encode the result. A read copies them too. */
 const COMMIT_COPIES = 2;
@@ -51,15 +46,10 @@ export class ResourceGuard {
   readonly #options: ResourceGuardOptions;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #addedBytes = 0;
-  #refusal: ClusterError | undefined;
+  #shortage: string | undefined;
 
   constructor(options: ResourceGuardOptions) {
     this.#options = options;
-  }
-
-  /** Whether a write of the whole key frees memory, as DELETE does in a table without a key. */
-  isSmaller(key: string, value: Uint8Array): boolean {
-    return value.length < (this.#options.storedBytes?.(key) ?? 0);
   }
 
   /** ClusterError `KHONSU_STORAGE_FULL` while nothing can be written. */
@@ -70,24 +60,26 @@ export class ResourceGuard {
   }
 
   /**
-   * ClusterError `KHONSU_STORAGE_FULL` while no data may be added.
+   * What the node is short of; undefined while it has room for more data.
    *
    * @param bytes the approximate size that the caller would add
    */
-  refusal(bytes = 0): ClusterError | undefined {
+  shortage(bytes = 0): string | undefined {
     const now = this.#options.now();
     this.#addedBytes += bytes;
-    if (now - this.#measuredAt < AGE_MAX_MS && this.#addedBytes < ADDED_BYTES_MAX) return this.#refusal;
+    if (now - this.#measuredAt < AGE_MAX_MS && this.#addedBytes < ADDED_BYTES_MAX) return this.#shortage;
     this.#measuredAt = now;
     this.#addedBytes = 0;
     const { disk, memory, memoryPercent } = this.#options;
     const { limitBytes, usedBytes } = memory?.() ?? liveMemory(memoryPercent);
-    const why =
+    const lacks = [
       usedBytes * 100 > limitBytes * memoryPercent
-        ? `Cannot add data: the node uses ${mebibytes(usedBytes)} of ${mebibytes(limitBytes)} of memory, and limits.memoryPercent is ${memoryPercent}. Nothing was changed. Delete data, add nodes, or give the node more memory`
-        : disk.refusal()?.message;
-    this.#refusal = why === undefined ? undefined : new ClusterError("KHONSU_STORAGE_FULL", why);
-    return this.#refusal;
+        ? `it uses ${mebibytes(usedBytes)} of ${mebibytes(limitBytes)} of memory, and limits.memoryPercent is ${memoryPercent}`
+        : undefined,
+      disk?.shortage(),
+    ];
+    this.#shortage = lacks.filter((lack) => lack !== undefined).join("; ") || undefined;
+    return this.#shortage;
   }
 
   /**
@@ -98,7 +90,7 @@ export class ResourceGuard {
    * @param totalBytes the size of the upload with them
    */
   uploadRefusal(addedBytes: number, totalBytes: number): string | undefined {
-    const full = this.writeRefusal() ?? this.refusal(addedBytes);
+    const full = this.writeRefusal();
     if (full !== undefined) return full.message;
     const { memory, memoryPercent } = this.#options;
     const neededBytes = addedBytes + COMMIT_COPIES * totalBytes;
@@ -125,53 +117,23 @@ export class ResourceGuard {
   }
 }
 
-/** @returns a coordinator that commits transactions that add data only while there is room */
-export function withResourceGuard(inner: CommitCoordinator, resources: ResourceGuard): CommitCoordinator {
+/**
+ * A coordinator that refuses at once what the shards on this node would refuse for lack of room. A refusal by
+ * a shard costs a log entry, and does not say which node is full.
+ */
+export function withResourceGuard(node: ClusterNode, resources: ResourceGuard): CommitCoordinator {
   return {
     commit: (id, requests) => {
-      const parts = [...requests.values()];
-      const full = resources.refusal(parts.reduce((sum, part) => sum + writtenBytes(part), 0));
-      const refusal =
-        resources.writeRefusal() ??
-        (full !== undefined && parts.some((part) => addsData(part, resources)) ? full : undefined);
-      return refusal === undefined ? inner.commit(id, requests) : Promise.reject(refusal);
+      const refusal = resources.writeRefusal();
+      if (refusal !== undefined) return Promise.reject(refusal);
+      for (const [shard, request] of requests) {
+        const message = node.replicaOf(shard)?.lackOfRoomFor(request);
+        if (message !== undefined) return Promise.reject(new ClusterError("KHONSU_STORAGE_FULL", message));
+      }
+      return node.coordinators.commit(id, requests);
     },
-    recover: (id, participants) => inner.recover(id, participants),
+    recover: (id, participants) => node.coordinators.recover(id, participants),
   };
-}
-
-function writtenBytes({ writes }: ShardTransaction): number {
-  let bytes = 0;
-  for (const { key, operation } of writes) {
-    bytes += WRITE_BYTES + key.length;
-    if (operation.kind === "put") bytes += operation.value.length;
-    if (operation.kind === "merge") for (const { rows } of operation.steps) bytes += rows.length;
-    if (operation.kind === "rows") for (const { put } of operation.steps) bytes += put?.length ?? 0;
-  }
-  return bytes;
-}
-
-function addsData({ writes }: ShardTransaction, resources: ResourceGuard): boolean {
-  return writes.some(({ key, operation }) =>
-    operation.kind === "rows"
-      ? operation.steps.some(({ put }) => put !== undefined)
-      : operation.kind === "merge" ||
-        (operation.kind === "put" &&
-          !isEmptyTable(operation.value) &&
-          !resources.isSmaller(key, operation.value)),
-  );
-}
-
-/** A table without rows is never larger than this, unless it has thousands of columns. */
-const EMPTY_BYTES_MAX = 2 ** 17;
-
-/** TRUNCATE writes a table without rows, which frees memory. */
-function isEmptyTable(value: Uint8Array): boolean {
-  try {
-    return value.length <= EMPTY_BYTES_MAX && decodeBatches(value).every(({ numRows }) => numRows === 0);
-  } catch {
-    return false;
-  }
 }
 
 /** The memory of the process, without its garbage if that decides whether it is above `percent`. */

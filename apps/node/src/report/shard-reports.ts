@@ -20,6 +20,8 @@ interface Members extends Pick<ShardReport, "shard" | "replicas" | "voting"> {
 const LAG_MAX = 1000;
 /** The start of the trouble of a split or merge that makes no progress. The verdict adds the remedy. */
 export const STALLED_MIGRATION = "key migration to shard";
+/** The trouble of a shard of which too few replicas have room. */
+export const REFUSES_DATA = "full: refuses new data";
 /** The roles that vote. A candidate votes as well. */
 const VOTING: ReadonlySet<string> = new Set(["leader", "follower", "candidate"]);
 
@@ -98,6 +100,7 @@ function reportOf(
     lag,
     inDoubt: leader?.here.inDoubt ?? Math.max(0, ...responses.map(({ here }) => here.inDoubt)),
     troubles: [
+      ...(leader?.here.refusesData === true ? [REFUSES_DATA] : []),
       ...troublesOf({ replicas, voting, spare, responses, leads, lag }),
       ...linksDown.map((pair) => `no link between ${pair}`),
     ],

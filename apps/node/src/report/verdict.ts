@@ -4,7 +4,7 @@
  * sentences.
  */
 import type { NodeReport, ShardReport, Verdict } from "./cluster-report.ts";
-import { STALLED_MIGRATION } from "./shard-reports.ts";
+import { REFUSES_DATA, STALLED_MIGRATION } from "./shard-reports.ts";
 
 export interface VerdictFacts {
   readonly seenBy: number;
@@ -36,11 +36,14 @@ export function verdictOf(facts: VerdictFacts): Verdict {
   const isHealthy = troubled.length + unreachable.length + unready.length + resources.length === 0;
   const isKnown = shards.length > 0;
   const isFull = unready.some(({ problems }) => problems.some((problem) => problem.includes(ETCD_ALARM)));
+  const refusing = shards.filter(({ troubles }) => troubles.includes(REFUSES_DATA));
+  const isPlain = stopped.length === 0 && (isHealthy || refusing.length > 0);
   const points = [
     ...unreachable.map((node) => unreachablePoint(node, facts)),
     ...unready.map(({ node, problems }) => `Node ${node} is not ready: ${problems.join("; ")}.`),
     ...(isCutOff && unreachable.length > 0 ? [cutOffPoint(seenBy, unreachable)] : []),
-    ...(isKnown && !isFull && !(isHealthy && stopped.length === 0) ? [workingPoint(shards, stopped)] : []),
+    ...(isKnown && !isFull && !isPlain ? [workingPoint(shards, stopped)] : []),
+    ...(refusing.length > 0 ? [refusingPoint(refusing)] : []),
     ...(isKnown && stopped.length < shards.length ? [sparePoint(facts, unreachable.length > 0)] : []),
     ...directoryPoints(facts),
     ...migrationPoints(troubled),
@@ -49,6 +52,12 @@ export function verdictOf(facts: VerdictFacts): Verdict {
   if (isFull)
     return { level: "stopped", headline: "Nothing can be written: etcd has reached its quota", points };
   const level = !isKnown || stopped.length > 0 ? "stopped" : isHealthy ? "well" : "weakened";
+  if (stopped.length === 0 && refusing.length > 0)
+    return {
+      level,
+      headline: `No data can be added to ${shardList(refusing)}: too few nodes have room`,
+      points,
+    };
   return { level, headline: headlineOf(nodes, shards, stopped.length, unreachable, isHealthy), points };
 }
 
@@ -135,6 +144,10 @@ function sparePoint({ nodes, shards }: VerdictFacts, isFurther: boolean): string
   const most = Math.max(...stops.values());
   const many = most === 1 ? "one shard stops" : `${stops.size > 1 ? "up to " : ""}${most} shards stop`;
   return `No${isFurther ? " further" : ""} node may fail: without node ${listOf(stopping, "or")} ${many}.`;
+}
+
+function refusingPoint(refusing: readonly ShardReport[]): string {
+  return `Reads and deletions continue in ${shardList(refusing)}. New data is accepted again once a majority of the replicas has room.`;
 }
 
 function directoryPoints({ directoryReplicas, needsMajority, reached }: VerdictFacts): string[] {

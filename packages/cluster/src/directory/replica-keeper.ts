@@ -33,8 +33,17 @@ export interface ReplicaKeeperOptions extends MemberContext {
   readonly consensusOf: (group: number) => Consensus | undefined;
   /** Closes the replica of a group and durably deletes its data. `isEnded`: the group has been dissolved. */
   readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
+  readonly logRecovery?: LogRecovery | undefined;
   /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem: (group: number, error: unknown) => void;
+}
+
+/** PL-12: restarts the logs of a node after a write has failed for lack of disk space. */
+export interface LogRecovery {
+  /** Whether that has happened, and there is room again. */
+  isDue(): boolean;
+  /** Closes the logs of all groups, and prepares the disk so that they can be opened as after a crash. */
+  run(): Promise<void>;
 }
 
 /** The codes of a log whose data is lost or damaged. Its replica has to be replaced. */
@@ -86,6 +95,7 @@ export class ReplicaKeeper {
     while (this.#isStale && !this.#timer.isClosed) {
       this.#isStale = false;
       try {
+        if (this.#options.logRecovery?.isDue()) await this.#closeAll(this.#options.logRecovery);
         await this.#follow(this.#options.directory.state);
         await this.#openAll();
       } catch (error) {
@@ -143,11 +153,20 @@ export class ReplicaKeeper {
   }
 
   async #drop(group: number, isEnded: boolean): Promise<void> {
-    const { node, directory, dropConsensus } = this.#options;
+    this.#stopServing(group);
+    await this.#options.dropConsensus(group, isEnded);
+  }
+
+  #closeAll(recovery: LogRecovery): Promise<void> {
+    for (const group of this.#open) this.#stopServing(group);
+    return recovery.run();
+  }
+
+  #stopServing(group: number): void {
+    const { node, directory } = this.#options;
     if (group === DIRECTORY_GROUP) directory.host(undefined);
     else node.closeReplica(group);
     this.#open.delete(group);
-    await dropConsensus(group, isEnded);
   }
 
   async #openAll(): Promise<void> {

@@ -15,7 +15,7 @@ export interface GroupView {
   readonly isLeader: boolean;
   readonly voters: readonly ReplicaIdentity[];
   readonly learners: readonly ReplicaIdentity[];
-  /** Whether the replica should not lead, because its node is about to stop or it could not take over. */
+  /** Whether the replica should not lead: its node is full or about to stop, or it could not take over. */
   readonly isStopping: boolean;
 }
 
@@ -50,6 +50,8 @@ export type DirectoryRequest =
   | { readonly kind: "usage" }
   /** Asks whether the node supports `isLost` in `cancelMove`. */
   | { readonly kind: "supportsLostReplicas" }
+  /** Says what the sender is short of, or that it has room again. An older version rejects the request. */
+  | { readonly kind: "room"; readonly shortage?: string | undefined }
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };
 

@@ -42,6 +42,7 @@ async function nodeOne(
     consensusOf: () => undefined,
     call,
     isStopping: false,
+    onRoomReport: () => {},
     usage: () => ({ load: 0, replicas: [] }),
   };
 }

@@ -15,7 +15,9 @@ export interface ServeContext {
   readonly consensusOf: (group: number) => Consensus | undefined;
   readonly call: CallNode;
   readonly usage: () => NodeUsage;
+  /** Whether this node should not lead, because it is full or about to stop. */
   readonly isStopping: boolean;
+  readonly onRoomReport: (node: number, shortage: string | undefined) => void;
 }
 
 export async function serveRequest(
@@ -45,6 +47,9 @@ export async function serveRequest(
       return inspect(context, request.group);
     case "supportsMigrations":
     case "supportsLostReplicas":
+      return { kind: "nothingNew" };
+    case "room":
+      context.onRoomReport(from, request.shortage);
       return { kind: "nothingNew" };
     case "usage":
       return { kind: "usage", ...context.usage() };

@@ -4,6 +4,7 @@
  */
 
 import type { RecordStore } from "../directory/membership/node-record.ts";
+import type { LogRecovery } from "../directory/replica-keeper.ts";
 import type { StalledMigration } from "../migration/migration-progress.ts";
 import type { ClusterNodeOptions } from "../node/cluster-node.ts";
 import type { ClusterLayout } from "../placement/cluster-layout.ts";
@@ -44,6 +45,8 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * durable. `isEnded` means that the group has been dissolved on all nodes.
    */
   readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
+  /** Default: logs that have stopped wait for a restart of the node. */
+  readonly logRecovery?: LogRecovery | undefined;
   /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;
   /** The maximum bytes of values in one log entry of a key migration. Default 256 KiB. */

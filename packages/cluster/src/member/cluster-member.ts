@@ -30,6 +30,8 @@ import type { Consensus } from "../ports/consensus.ts";
 import { DEFAULT_RETENTION } from "../replica/threshold-keeper.ts";
 import { within } from "../time/pause.ts";
 import type { ClusterMemberOptions } from "./cluster-member-options.ts";
+import { Readiness } from "./readiness.ts";
+import { RoomMonitor } from "./room-monitor.ts";
 
 export class ClusterMember {
   readonly node: ClusterNode;
@@ -43,6 +45,8 @@ export class ClusterMember {
   readonly #context: MemberContext & Pick<ServeContext, "consensusOf" | "record">;
   readonly #keeper: ReplicaKeeper;
   readonly #growth: Growth;
+  readonly #readiness: Readiness;
+  readonly #room: RoomMonitor | undefined;
   #self: Admission;
   #mover: Mover | undefined = undefined;
   #migrationRunner: MigrationRunner | undefined = undefined;
@@ -78,7 +82,18 @@ export class ClusterMember {
     const context = { self: self.node, directory, runtime, record, call: this.#call, isClosed, consensusOf };
     this.#context = context;
     this.leaders = new LeaderSurvey(context);
-    this.#keeper = new ReplicaKeeper({ ...context, openConsensus, dropConsensus, node, onProblem });
+    const { logRecovery, measureShortage } = options;
+    this.#keeper = new ReplicaKeeper({
+      ...context,
+      openConsensus,
+      dropConsensus,
+      logRecovery,
+      node,
+      onProblem,
+    });
+    this.#readiness = new Readiness(context);
+    const logs = () => record.current.replicas.flatMap(({ group }) => consensusOf(group) ?? []);
+    this.#room = measureShortage && new RoomMonitor({ ...context, fullNodes: node.fullNodes, logs });
     this.#growth = new Growth({
       ...context,
       node,
@@ -164,6 +179,14 @@ export class ClusterMember {
     return this.#migrationRunner?.stalled;
   }
 
+  /**
+   * The groups in which this node has yet to get its data and vote before it is ready. Once there are none,
+   * it stays so.
+   */
+  get awaitedGroups(): readonly number[] {
+    return this.#readiness.awaitedGroups();
+  }
+
   /** Whether this node has left the cluster. It no longer has replicas and may be stopped permanently. */
   get isRetired(): boolean {
     const member = this.directory.state?.members.get(this.#self.node);
@@ -207,6 +230,7 @@ export class ClusterMember {
     this.#mover?.close();
     this.#migrationRunner?.close();
     this.#growth.close();
+    this.#room?.close();
     this.#removal?.close();
     this.node.close();
     await this.#keeper.close();
@@ -230,7 +254,10 @@ export class ClusterMember {
   async #serve(from: number, request: DirectoryRequest): Promise<DirectoryResponse> {
     if (this.#isClosed) throw new Error("The node is closed");
     const usage = () => this.growth.usage;
-    const context = { ...this.#context, self: this.#self, usage, isStopping: this.#isStopping };
+    const { fullNodes } = this.node;
+    const isStopping = this.#isStopping || fullNodes.shortageOf(this.#self.node) !== undefined;
+    const onRoomReport = (node: number, shortage: string | undefined) => fullNodes.note(node, shortage);
+    const context = { ...this.#context, self: this.#self, usage, isStopping, onRoomReport };
     return serveRequest(context, request, from);
   }
 

@@ -167,7 +167,9 @@ class Copy {
     if (full === undefined) return true;
     const [all, heap] = [bytes, memory.heapBytes].map((each) => Math.ceil(each / 2 ** 20));
     onRetry?.(
-      new Error(`node ${full} lacks the memory for a copy of the keys (${all} MiB, ${heap} in the heap)`),
+      new Error(
+        `node ${full} lacks the memory or disk space for a copy of the keys (${all} MiB, ${heap} in the heap)`,
+      ),
     );
     const retryAt = runtime.now() + Math.min(FULL_MS_MAX, estimatedMs / ESTIMATING_SHARE);
     do await pause(runtime, FULL_MS_MIN);

@@ -13,6 +13,7 @@ import type { OpenConsensus, ReplicaStart } from "../ports/consensus.ts";
 import type { MemoryEstimate, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import type { Transport } from "../ports/transport.ts";
 import { ClockHistory } from "../replica/clock-history.ts";
+import { FullNodes, type MeasureShortage } from "../replica/full-nodes.ts";
 import { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { MemoryBudget } from "../replica/memory-budget.ts";
 import { ShardLog } from "../replica/shard-log.ts";
@@ -51,6 +52,8 @@ export interface ClusterNodeOptions {
   readonly uploads?: Partial<UploadLimits>;
   /** Whether the node can apply a large entry. If not, the transaction is refused. Default: it always can. */
   readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
+  /** A shard refuses new data unless a majority of its replicas has room. Default: this node always has. */
+  readonly measureShortage?: MeasureShortage | undefined;
   /**
    * The highest feature version that the node knows. Default: the highest of this code. Upgrade tests set a
    * lower one.
@@ -89,6 +92,8 @@ export class ClusterNode {
   readonly clock: HybridClock;
   /** @internal */
   readonly advisoryLocks = new AdvisoryLockTable();
+  /** @internal */
+  readonly fullNodes: FullNodes;
   /** @deprecated Use `advisoryLocks`. */
   readonly turnBoard: AdvisoryLockTable = this.advisoryLocks;
   readonly #options: ClusterNodeOptions;
@@ -106,6 +111,7 @@ export class ClusterNode {
     this.#options = options;
     this.#featureVersion = options.featureVersion ?? options.rules ?? LATEST_VERSION;
     this.#memory = options.hasMemoryFor && new MemoryBudget(options.hasMemoryFor);
+    this.fullNodes = new FullNodes(self, runtime, options.measureShortage);
     this.#retention = { ...DEFAULT_RETENTION, ...options.retention };
     this.clock = new HybridClock(wallClock, NODE_MAX_AHEAD_MS, () => runtime.now());
     const local: Transport = {
@@ -249,6 +255,7 @@ export class ClusterNode {
       positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
       memory: this.#memory,
+      fullNodes: this.fullNodes,
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));

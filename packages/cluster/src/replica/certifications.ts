@@ -22,7 +22,9 @@ import type { ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { pause } from "../time/pause.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
+import { firstAddition, writtenBytes } from "./added-data.ts";
 import { Claims, type Hold } from "./claims.ts";
+import type { FullNodes } from "./full-nodes.ts";
 import { writesToBuild } from "./index-builds.ts";
 import type { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
@@ -43,6 +45,7 @@ export interface CertificationsOptions {
   readonly throttle?: WriteThrottle;
   readonly advisoryLocks?: AdvisoryLocks;
   readonly memory?: MemoryBudget | undefined;
+  readonly fullNodes?: FullNodes | undefined;
 }
 
 /**
@@ -94,7 +97,10 @@ export class Certifications {
     if (known?.status !== undefined && now - known.since < JOINED_MS) return known.status;
     const entry: PendingCertification = { request: request.request, since: now, status: undefined };
     // The first proposal has reserved the memory.
-    const proposed = known === undefined ? this.#reserve(request, entry) : this.#build(request);
+    const proposed =
+      known === undefined
+        ? (this.#refuseIfFull(request) ?? this.#reserve(request, entry))
+        : this.#build(request);
     this.#inProgress.set(id, entry);
     const end = () => {
       // V8 keeps the old tables of a long-lived map, with their entries, until its next full collection.
@@ -122,6 +128,15 @@ export class Certifications {
       },
     );
     return entry.status;
+  }
+
+  /** TX-63: refuses a transaction that adds data, unless a majority of the replicas has room. */
+  #refuseIfFull({ id, request: { writes } }: Certification): Promise<Applied> | undefined {
+    const { consensus, fullNodes, log } = this.#options;
+    if (fullNodes?.refusal(consensus, writtenBytes(writes)) === undefined) return undefined;
+    const key = firstAddition(writes, log.machine)?.key;
+    if (key === undefined || log.machine.statusOf(id).kind !== "unknown") return undefined;
+    return Promise.resolve(refused({ kind: "unmergeable", key, code: "KHONSU_STORAGE_FULL" }));
   }
 
   /** TX-54: refuses a transaction that does not fit into the memory. */

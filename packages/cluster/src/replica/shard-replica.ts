@@ -10,7 +10,13 @@ import { messageOf } from "@khonsu/core/errors";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../ports/advisory-lock-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { CommitRequest, LockResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
+import type {
+  CommitRequest,
+  LockResponse,
+  MemoryEstimate,
+  ShardRequest,
+  ShardResponse,
+} from "../ports/messages.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import { ROWS_VERSION } from "../shard/feature-versions.ts";
@@ -26,17 +32,19 @@ import {
 } from "../shard/read.ts";
 import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import type { FoundCells } from "../shard/tables/table-queries.ts";
-import type { RowsRead } from "../shard/transaction.ts";
+import type { RowsRead, ShardTransaction } from "../shard/transaction.ts";
 import { requiredVersion } from "../shard/transaction.ts";
 import { type Validation, validate, validateUpTo } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { assertAddressed, encodeChecked } from "../wire/command-codec.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
+import { firstAddition } from "./added-data.ts";
 import { type Certification, Certifications } from "./certifications.ts";
 import { ChangeWaits, isChange } from "./change-waits.ts";
 import { type LogMark, startTime } from "./commit-history.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
+import { type FullNodes, fullMessage } from "./full-nodes.ts";
 import { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { TakenDigest } from "./received-digest.ts";
@@ -60,6 +68,7 @@ export interface ShardReplicaOptions {
   readonly positionMs?: number;
   readonly uploads?: Partial<UploadLimits> | undefined;
   readonly memory?: MemoryBudget | undefined;
+  readonly fullNodes?: FullNodes | undefined;
 }
 
 /** How long a replica waits, in milliseconds. */
@@ -156,6 +165,18 @@ export class ShardReplica {
     const found = readCellsAt(log.machine, at, read, epoch);
     if (found !== undefined) log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
     return found;
+  }
+
+  /** TX-63: why the shard accepts no new data, in sentences; undefined if it does. @internal */
+  get fullBecause(): string | undefined {
+    return this.#options.fullNodes?.refusal(this.consensus);
+  }
+
+  /** The message with which a coordinator can refuse the transaction at once, without an entry. @internal */
+  lackOfRoomFor({ writes }: ShardTransaction): string | undefined {
+    const why = this.fullBecause;
+    const isRefused = why !== undefined && firstAddition(writes, this.log.machine) !== undefined;
+    return isRefused ? fullMessage(this.log.shard, why) : undefined;
   }
 
   /** Serves a request. Never rejects. */
@@ -327,8 +348,13 @@ export class ShardReplica {
       epoch,
       state,
       digest: digest && (await this.#digest.of(log.machine, digest.migrationNumber)),
-      lacksMemory: memory && this.#options.memory?.fits({ ...memory, isRetained: true }) === false,
+      lacksMemory: memory && !this.#hasRoomFor(memory),
     };
+  }
+
+  #hasRoomFor(estimate: MemoryEstimate): boolean {
+    const { fullNodes, memory } = this.#options;
+    return fullNodes?.measure() === undefined && memory?.fits({ ...estimate, isRetained: true }) !== false;
   }
 
   #deadline(): number {

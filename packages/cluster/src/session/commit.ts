@@ -433,7 +433,7 @@ function toError(
     case "unmergeable": {
       const why =
         refusal.code === "KHONSU_STORAGE_FULL"
-          ? `the change of ${JSON.stringify(refusal.key)} needs more memory than its shard has free. Nothing was changed. Change fewer rows in a transaction, or give the nodes more memory`
+          ? `the change of ${JSON.stringify(refusal.key)} needs more memory than its shard has free, or the disks of its replicas are full. Nothing was changed. Change fewer rows in a transaction, delete data, or give the nodes more room`
           : `the rows for ${JSON.stringify(refusal.key)} do not fit the committed ones`;
       return refused(refusal.code, why, { retryable: false });
     }

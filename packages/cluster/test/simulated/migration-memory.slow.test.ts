@@ -28,7 +28,7 @@ test.each([1, 2, 3])("a split waits for memory on node %i, and reports it", (nod
     full.add(node);
     await cluster.runtime.elapse(21_000);
     expect(cluster.members.flatMap(({ stalledMigration }) => stalledMigration?.cause ?? [])).toEqual([
-      `node ${node} lacks the memory for a copy of the keys (6 MiB, 1 in the heap)`,
+      `node ${node} lacks the memory or disk space for a copy of the keys (6 MiB, 1 in the heap)`,
     ]);
     expect(cluster.node(node).replicaOf(1)!.log.machine.versions.byteLength).toBe(0);
     const session = cluster.node(1).session();

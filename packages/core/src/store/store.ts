@@ -10,6 +10,7 @@ import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
+import { isSystemTable } from "../storage/system-tables.ts";
 import { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
@@ -536,7 +537,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
       operation instanceof BufferedRows
         ? operation.rows.some(({ cells }) => cells !== undefined)
         : operation.kind === "put" || operation.kind === "merge";
-    if (!writes.entries.some(addsData)) return;
+    if (!writes.entries.some((entry) => addsData(entry) && !isSystemTable(entry.key))) return;
     const refusal = this.#storage.refusal();
     if (refusal !== undefined) throw refusal;
   }

@@ -43,7 +43,7 @@ export async function withJournal(
   let contents = await readJournal(location);
   if (contents === undefined && format !== LOG_FORMAT) throw corrupt(`the journal in ${location} is lost`);
   if (contents !== undefined && format !== LOG_FORMAT) {
-    const isOvertaken = await isBehind(contents, database);
+    const isOvertaken = await lagsLevelDb(contents, database);
     if (isOvertaken || (await isCut(location, contents))) await CutGroups.markAll(location);
     // A replay would undo a part of the later batches.
     if (isOvertaken) contents = { ...contents, records: [] };
@@ -70,7 +70,7 @@ export async function withJournal(
 }
 
 /** AL-8: whether LevelDB has a later batch than the last one of the journal, which had that batch first. */
-async function isBehind({ records }: JournalContents, database: LevelDatabase): Promise<boolean> {
+async function lagsLevelDb({ records }: JournalContents, database: LevelDatabase): Promise<boolean> {
   const last = records.at(-1)?.at(-1);
   if (last?.type !== "put" || Buffer.compare(last.key, HEAD_KEY) !== 0) return false;
   const [stored] = await database.getMany([HEAD_KEY]);

@@ -32,8 +32,7 @@ export class FreeSpace {
   readonly #look: (path: string) => DiskSize;
   readonly #now: () => number;
   #lookedAt = Number.NEGATIVE_INFINITY;
-  #isFull = false;
-  #message = "";
+  #shortage: string | undefined = undefined;
 
   /** @param path a directory on the disk */
   constructor(path: string, options: FreeSpaceOptions = {}) {
@@ -46,17 +45,25 @@ export class FreeSpace {
 
   /** Returns a KhonsuError `KHONSU_STORAGE_FULL` if no data may be added now, otherwise undefined. */
   refusal(): KhonsuError | undefined {
+    const shortage = this.shortage();
+    if (shortage === undefined) return undefined;
+    const message = `Cannot add data: ${shortage}. Nothing was changed. Free some space, and write again`;
+    return new KhonsuError("KHONSU_STORAGE_FULL", message);
+  }
+
+  /** Says how little space is left if no data may be added now, otherwise undefined. */
+  shortage(): string | undefined {
     const now = this.#now();
     // A full disk is checked each time, so that the first commit after space is freed is accepted.
-    if (this.#isFull || now - this.#lookedAt >= AGE_MAX_MS) {
+    if (this.#shortage !== undefined || now - this.#lookedAt >= AGE_MAX_MS) {
       this.#lookedAt = now;
       this.#measure();
     }
-    return this.#isFull ? new KhonsuError("KHONSU_STORAGE_FULL", this.#message) : undefined;
+    return this.#shortage;
   }
 
   #measure(): void {
-    this.#isFull = false;
+    this.#shortage = undefined;
     let size: DiskSize;
     try {
       size = this.#look(this.#path);
@@ -66,7 +73,7 @@ export class FreeSpace {
     }
     const free = size.bavail * size.bsize;
     const needed = Math.min(this.#reserveBytes, size.blocks * size.bsize * RESERVE_SHARE);
-    this.#isFull = free < needed;
-    this.#message = `Cannot add data: the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} must stay free so that it can be read. Nothing was changed. Free some space, and write again`;
+    if (free >= needed) return;
+    this.#shortage = `the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} must stay free so that it can be read`;
   }
 }

@@ -58,6 +58,10 @@ export interface HostedGroups {
   readonly problem: string | undefined;
   /** Why the logs accept no entries for lack of space; undefined if they do. */
   readonly fullBecause?: string | undefined;
+  /** Whether all groups have stopped, because a write found the disk of this node full. */
+  readonly isOutOfSpace?: boolean;
+  /** Closes all groups and starts again, so that they can be opened as after a crash. */
+  reopen?(): Promise<void>;
   /** Conditions that will become problems unless an operator acts. */
   readonly warnings?: readonly string[];
   /** Closes all groups. Their logs are kept. */

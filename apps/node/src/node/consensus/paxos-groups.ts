@@ -29,6 +29,8 @@ const FOLLOWER_DELAY_MS = 20;
 /** A disk counts as stalled while one write has taken this long. */
 export const STALLED_DISK_MS = 3000;
 
+const OUT_OF_SPACE = "its disk is full, and its replicas have stopped until there is room";
+
 export interface PaxosGroupsOptions {
   readonly runtime: Runtime;
   /** The directory of the acceptor log. */
@@ -86,6 +88,8 @@ export class PaxosGroups implements HostedGroups {
     { self, start }: ReplicaStart,
   ): Promise<Consensus> => {
     const { runtime, limits, tickMs } = this.#options;
+    // What such a log reads may differ from what its disk has.
+    if (this.isOutOfSpace) throw new Error(OUT_OF_SPACE);
     const storage = this.#disk!.group(nameOf(group));
     const { onCut, onRecovered } = this.#options;
     if (this.#disk!.isCut(nameOf(group))) onCut?.(group);
@@ -153,7 +157,20 @@ export class PaxosGroups implements HostedGroups {
     };
   }
 
+  get isOutOfSpace(): boolean {
+    return this.#disk?.isOutOfSpace ?? false;
+  }
+
+  async reopen(): Promise<void> {
+    // A log that has failed may also fail to close.
+    await Promise.allSettled([...this.#groups.keys()].map((group) => this.closeGroup(group)));
+    await this.#disk?.close().catch(() => {});
+    await this.start();
+    this.#fenced.clear();
+  }
+
   get problem(): string | undefined {
+    if (this.isOutOfSpace) return OUT_OF_SPACE;
     const writingMs = this.#disk?.writingMs ?? 0;
     if (writingMs < STALLED_DISK_MS) return undefined;
     // A replica counts ticks, and so does not take a pause of the process for a stall.

@@ -18,6 +18,9 @@ interface Sample {
 
 export const STATUS_GAUGES: readonly Series[] = [
   ofNode("khonsu_ready", "1 if the node serves.", ({ ready }) => (ready ? 1 : 0)),
+  ofNode("khonsu_full", "1 if the node has no room for more data.", ({ fullBecause }) =>
+    fullBecause ? 1 : 0,
+  ),
   ofNode("khonsu_data_bytes", "Size of the data directory.", ({ storage }) => storage.usedBytes),
   ofNode(
     "khonsu_disk_free_bytes",

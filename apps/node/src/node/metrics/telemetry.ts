@@ -38,8 +38,12 @@ export class Telemetry {
   }
 
   /** A group has stopped permanently. This is reported in the log and in the metrics. */
-  onFenced(group: number, error: GroupError): void {
+  onFenced(group: number, error: GroupError, isOutOfSpace = false): void {
     this.metrics.onFenced();
+    if (isOutOfSpace) {
+      this.log.error({ group, err: error }, "THE DISK IS FULL: the replica has stopped until there is room");
+      return;
+    }
     const isRetired = error.code === "KHONSU_REPLICA_RETIRED";
     const what = isRetired
       ? "the replica was removed from its group"

@@ -5,7 +5,7 @@ import { Admit, Command, State, Outcome, Refused, Replica } from "./directory.ts
 
 const GROUP_CHANGE_KIND_VALUES = ["add", "promote", "remove", "transfer"] as const;
 
-export type Request = Hello | { readonly kind: "join"; readonly admission: Admit } | Fetch | { readonly kind: "change"; readonly command: Command } | InspectGroup | ChangeGroup | SupportsMigrations | UsageRequest | SupportsLostReplicas;
+export type Request = Hello | { readonly kind: "join"; readonly admission: Admit } | Fetch | { readonly kind: "change"; readonly command: Command } | InspectGroup | ChangeGroup | SupportsMigrations | UsageRequest | SupportsLostReplicas | RoomReport;
 export const Request: wire.Codec<Request> = {
   write(writer, value) {
     if (value.kind === "hello") wire.writeNested(writer, 1, Hello, value);
@@ -17,6 +17,7 @@ export const Request: wire.Codec<Request> = {
     if (value.kind === "supportsMigrations") wire.writeNested(writer, 7, SupportsMigrations, value);
     if (value.kind === "usage") wire.writeNested(writer, 8, UsageRequest, value);
     if (value.kind === "supportsLostReplicas") wire.writeNested(writer, 9, SupportsLostReplicas, value);
+    if (value.kind === "room") wire.writeNested(writer, 10, RoomReport, value);
   },
   read(reader) {
     let $request: Request | undefined;
@@ -32,6 +33,7 @@ export const Request: wire.Codec<Request> = {
         case 7: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(SupportsMigrations.read); break;
         case 8: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(UsageRequest.read); break;
         case 9: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(SupportsLostReplicas.read); break;
+        case 10: seen = wire.once(reader, seen, 1, "Request.request"); $request = reader.nested(RoomReport.read); break;
         default: throw reader.unsupported(`Request has field ${field}`);
       }
     }
@@ -71,6 +73,28 @@ export const SupportsLostReplicas: wire.Codec<SupportsLostReplicas> = {
       }
     }
     const value: wire.Mutable<SupportsLostReplicas> = { kind: "supportsLostReplicas" };
+    return value;
+  },
+};
+
+export type RoomReport = {
+  readonly kind: "room";
+  readonly shortage?: string | undefined;
+};
+export const RoomReport: wire.Codec<RoomReport> = {
+  write(writer, value) {
+    if (value.shortage !== undefined) writer.presentString(1, value.shortage);
+  },
+  read(reader) {
+    let $shortage: RoomReport["shortage"] | undefined;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "RoomReport.shortage"); $shortage = reader.string(); break;
+        default: throw reader.unsupported(`RoomReport has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<RoomReport> = { kind: "room", shortage: $shortage };
     return value;
   },
 };

@@ -19,15 +19,21 @@ const PAUSE_MS = 50;
 export async function handOver(options: HandOverOptions): Promise<void> {
   const { consensusOf, groups, isClosed, runtime } = options;
   for (let round = 0; round < ROUNDS_MAX && !isClosed(); round++) {
-    await Promise.all(groups().map((group) => handOverOne(consensusOf(group), options.self)));
+    await Promise.all(
+      groups().map((group) => transferLeadership(consensusOf(group), (node) => node !== options.self)),
+    );
     // A leader that checked earlier may still transfer its group to this node.
     await pause(runtime, PAUSE_MS);
     if (!groups().some((group) => consensusOf(group)?.status().isLeader)) return;
   }
 }
 
-async function handOverOne(consensus: Consensus | undefined, self: number): Promise<void> {
-  const others = consensus?.admin?.membership()?.voters.filter(({ node }) => node !== self) ?? [];
+/** Tries the eligible voters in turn, until this replica no longer leads. */
+export async function transferLeadership(
+  consensus: Consensus | undefined,
+  isEligible: (node: number) => boolean,
+): Promise<void> {
+  const others = consensus?.admin?.membership()?.voters.filter(({ node }) => isEligible(node)) ?? [];
   for (const other of others) {
     if (!consensus?.status().isLeader) return;
     // A lagging replica is rejected, but another may be suitable.

@@ -10,6 +10,7 @@ import type { Command } from "../../shard/command.ts";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
 import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
+import { type FullNodes, fullMessage } from "../full-nodes.ts";
 import type { ShardLog } from "../shard-log.ts";
 import type { WriteThrottle } from "../write-throttle.ts";
 
@@ -39,6 +40,7 @@ export interface UploadServiceOptions {
   readonly runtime: Runtime;
   readonly uploads?: Partial<UploadLimits> | undefined;
   readonly throttle?: WriteThrottle;
+  readonly fullNodes?: FullNodes | undefined;
 }
 
 export class UploadService {
@@ -78,7 +80,7 @@ export class UploadService {
     if (bytes > pieceBytesMax)
       refusal = `Cannot upload a piece of ${bytes} bytes: the limit is ${pieceBytesMax}`;
     // UP-5: an entry that is in the log is never rejected.
-    else if (total > held) refusal = this.#limits.refusal(total - held, total);
+    else if (total > held) refusal = this.#lackOfRoom(total - held, total);
     if (step === "add" && refusal === undefined)
       await consensus.propose(alignedEntry({ upload, piece, parts }));
     if (step === "drop") await this.#propose({ kind: "dropUpload", upload });
@@ -92,6 +94,12 @@ export class UploadService {
       parts: fetched,
       refusal,
     };
+  }
+
+  #lackOfRoom(addedBytes: number, totalBytes: number): string | undefined {
+    const { consensus, fullNodes, log } = this.#options;
+    const why = fullNodes?.refusal(consensus, addedBytes);
+    return why === undefined ? this.#limits.refusal(addedBytes, totalBytes) : fullMessage(log.shard, why);
   }
 
   /** UP-8: a shard without keys is removed once it has no uploads, so it must not begin another. */

@@ -31,6 +31,8 @@ export class NodeDisk implements FaultyDisk {
   #isStalled = false;
   #error: DiskError | undefined;
   #record: string | undefined;
+  /** The groups whose logs are refused, as by the storage of a real node whose journal was cut (AL-9). */
+  readonly #cut = new Set<number>();
   #made = 0;
 
   constructor(options: NodeDiskOptions) {
@@ -43,12 +45,24 @@ export class NodeDisk implements FaultyDisk {
 
   /** Opens the log of a group for the replica that `process` runs. */
   open(group: number, process: NodeProcess): AcceptorStorage {
+    if (this.#cut.has(group)) throw new PaxosError("KHONSU_STORAGE_CORRUPT", "The journal was cut");
     return openAcceptorStorage(new ReplicaStorage(this.#group(group)), process);
   }
 
   delete(group: number): void {
     this.#groups.get(group)?.wipe();
     this.#groups.delete(group);
+    this.#cut.delete(group);
+  }
+
+  /** Cuts the journal that all logs share, while the node is down. */
+  cut(): void {
+    for (const group of this.#groups.keys()) this.#cut.add(group);
+  }
+
+  /** Whether writes fail for lack of space. */
+  get isExhausted(): boolean {
+    return this.#error === "disk-full";
   }
 
   /** The record as `process` sees it. A save that has not finished when the process ends is lost. */
@@ -73,6 +87,7 @@ export class NodeDisk implements FaultyDisk {
   wipe(): void {
     for (const disk of this.#groups.values()) disk.wipe();
     this.#groups.clear();
+    this.#cut.clear();
     this.#record = undefined;
   }
 

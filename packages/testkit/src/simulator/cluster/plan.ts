@@ -114,7 +114,8 @@ function drawValues(prng: Prng): ValuesSetup {
 function drawSetup(prng: Prng, name: ProfileName, profile: Profile): Omit<ClusterSetup, keyof ValuesSetup> {
   const isCalm = Object.keys(profile.faults).length === 0;
   const within = ([min, max]: Span) => prng.integer(min, max);
-  const wipes = profile.mayLose && profile.faults.wipe !== undefined && prng.chance(0.3);
+  const wipes =
+    profile.mayLose && profile.faults.wipe !== undefined && (profile.losesData ?? prng.chance(0.3));
   return {
     profile: name,
     nodes: 3,
@@ -143,8 +144,9 @@ function drawFaults(prng: Prng, { faultsUntilUs, nodes }: ClusterSetup, profile:
   const { faults, targetFaults } = profile;
   if (Object.keys(faults).length === 0) return [];
   const drawn = swarm(faults, prng.split("swarm"));
-  // The profiles `members` and `shifts` always include changes of the membership.
-  const weights = "join" in targetFaults ? { ...drawn, target: faults.target ?? 0 } : drawn;
+  // A profile that is about faults of the target always includes them.
+  const isAboutTarget = ["join", "fill", "cut"].some((name) => name in targetFaults);
+  const weights = isAboutTarget ? { ...drawn, target: faults.target ?? 0 } : drawn;
   const scale = Math.min(1, faultsUntilUs / 3_000_000);
   return planFaults(prng.split("events"), {
     nodes: Array.from({ length: nodes }, (_, index) => index + 1),

@@ -15,6 +15,10 @@ export interface Profile {
   readonly hasIndexes?: boolean;
   /** Whether the nodes run an app, whose functions further clients call. */
   readonly hasCalls?: boolean;
+  /** Whether disks and heaps fill up. No operator restarts a node whose disk has run out of space. */
+  readonly measuresRoom?: boolean;
+  /** Whether every run loses the data of one node, and checks when nodes become ready. */
+  readonly losesData?: boolean;
   /** The probability that a replica pauses before it applies an entry. Default 0. */
   readonly slowApplies?: number;
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
@@ -507,6 +511,21 @@ const TABLE = {
     ...BROAD,
     about: "serializable, lists are appended to, while replicas pause before entries (TB-13)",
     slowApplies: 0.01,
+  },
+  full: {
+    ...BROAD,
+    about: "disks and heaps of any nodes fill up, and have room again (TX-63, TX-64, PL-12)",
+    measuresRoom: true,
+    faults: { network: 1, partition: 2, crash: 2, pause: 1, "disk-error": 4, target: 10 },
+    targetFaults: { fill: 4, transfer: 1 },
+    mayLose: false,
+  },
+  "lost-data": {
+    ...BROAD,
+    about: "a node returns with a cut journal or an empty disk, and is ready once it votes (PL-9, PL-11)",
+    losesData: true,
+    faults: { network: 1, partition: 2, crash: 2, "disk-slow": 2, wipe: 4, target: 6 },
+    targetFaults: { cut: 3, transfer: 1 },
   },
   limit: {
     ...RACES,

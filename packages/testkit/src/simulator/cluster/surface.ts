@@ -50,6 +50,14 @@ export function faultSurface(
           return leave(cluster, argument);
         case "shift":
           return migration(cluster, argument);
+        case "fill":
+          return fill(cluster, Number(victim), argument);
+        case "cut":
+          return (
+            isWhole(cluster) &&
+            atlas.wipeable !== undefined &&
+            cut(cluster, Number(atlas.wipeable), argument, restart)
+          );
         default:
           return false;
       }
@@ -120,6 +128,25 @@ function transfer(cluster: TestCluster, to: number, argument: number): boolean {
     .logOf(leader, group)
     ?.transferLeadership(target)
     .catch(() => {}); // rejected or timed out: the leader stays
+  return true;
+}
+
+/** The longest time for which a node is full, or down with a cut journal, in microseconds. */
+const LASTING_US_MAX = 2_000_000;
+
+/** Fills the disk up to its reserve, or the heap, for a while. */
+function fill(cluster: TestCluster, node: number, argument: number): boolean {
+  if (cluster.shortages.has(node)) return false;
+  cluster.shortages.set(node, argument % 2 === 0 ? "its disk is nearly full" : "its heap is nearly full");
+  cluster.runtime.scheduler.after(argument % LASTING_US_MAX, () => cluster.shortages.delete(node));
+  return true;
+}
+
+/** A node loses power, and with it the end of its journal. */
+function cut(cluster: TestCluster, node: number, argument: number, restart: (node: number) => void): boolean {
+  cluster.crash(node);
+  cluster.disk(node).cut();
+  cluster.runtime.scheduler.after(argument % LASTING_US_MAX, () => restart(node));
   return true;
 }
 

@@ -15,6 +15,8 @@ import type { RunObservation, RunResult, Target } from "../target.ts";
 import { audit, openAccounts } from "./bank.ts";
 import { CallClients } from "./calls/call-clients.ts";
 import { checkMembers, checkShards, isSettled } from "./check-members.ts";
+import { ReadinessCheck } from "./check-readiness.ts";
+import { checkRoom } from "./check-room.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
@@ -75,6 +77,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     inDoubtMs,
     restores,
     slowApplies,
+    measuresRoom: PROFILES[setup.profile].measuresRoom,
     // The outcomes of calls are then in the shard of their route.
     ...(hasCalls && setup.valueSeed % 2 === 0 && { delimiter: "/" }),
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
@@ -145,6 +148,8 @@ class ClusterSimulation {
     if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
     if (this.#indexes !== undefined) await runtime.settle(this.#indexes.load());
     if (this.#calls !== undefined) await runtime.settle(this.#calls.load());
+    const { losesData, measuresRoom, targetFaults } = PROFILES[setup.profile];
+    const readiness = losesData ? new ReadinessCheck(this.#cluster) : undefined;
     const startUs = runtime.scheduler.nowUs;
     const events = parts.flatMap((part) => (part.kind === "fault" ? [part.event] : []));
     this.#injector.schedule(events.map((event) => ({ ...event, atUs: startUs + event.atUs })));
@@ -158,12 +163,13 @@ class ClusterSimulation {
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
     this.#heal();
     await this.#during(runtime.settle(working, 600_000));
-    const { targetFaults } = PROFILES[setup.profile];
+    if (readiness !== undefined) await this.#during(readiness.finish());
     const isMigrated = setup.isDuringMigrations || setup.hasMigrations;
     if (isMigrated || "join" in targetFaults) await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
     if (isMigrated || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
+    if (measuresRoom) await this.#during(checkRoom(this.#cluster, this.#prng.split("room")));
     this.#requireNoFailure();
     const hasDrift = events.some(
       ({ fault }) => fault.kind === "clock" && Math.abs(fault.driftPpm) > DRIFT_MAX_PPM,

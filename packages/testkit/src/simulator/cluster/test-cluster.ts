@@ -4,6 +4,7 @@
 import {
   type ClusterLayout,
   ClusterMember,
+  type ClusterMemberOptions,
   type ClusterNode,
   type ClusterNodeOptions,
   decodeShardRequest,
@@ -72,6 +73,8 @@ export interface TestClusterOptions {
   readonly messageBytes?: number;
   readonly uploads?: ClusterNodeOptions["uploads"];
   readonly hasMemoryFor?: (estimate: MemoryEstimate, node: number) => boolean;
+  /** Whether nodes look at `shortages`, and restart the logs that have found their disk full. */
+  readonly measuresRoom?: boolean | undefined;
   /** The probability that a replica pauses before an entry, until `settleDown`. Default 0. */
   readonly slowApplies?: number | undefined;
   /** How many of the last lines of the trace are kept. Default 0. */
@@ -110,11 +113,15 @@ export class TestCluster {
   /** Called when the process of a node has ended. */
   readonly #ends = new Map<number, () => void>();
   readonly #isolated = new Map<number, () => void>();
+  /** The processes in which a write has failed for lack of space. */
+  readonly #outOfSpace = new WeakSet<NodeProcess>();
   readonly #restoring: Prng;
   #isSettled = false;
   #lives = 0;
   /** The nodes with damaged records. */
   readonly damaged = new Set<number>();
+  /** What the full nodes are short of. */
+  readonly shortages = new Map<number, string>();
   /** Every node that was ever started. */
   readonly ids: number[] = [];
   /** Errors of replicas by node: a replica could not be opened, or was fenced. */
@@ -127,7 +134,7 @@ export class TestCluster {
   prepareMs = 0;
   /** How long each step of an index build takes in the background, in milliseconds. */
   buildStepMs = 0;
-  /** Called when a replica is fenced, after the problem is recorded. */
+  /** Called when a replica is fenced and needs an operator, after the problem is recorded. */
   onFenced: (node: number, code: string) => void = () => {};
 
   private constructor(options: TestClusterOptions) {
@@ -314,6 +321,7 @@ export class TestCluster {
       pieceBytes: this.#messageBytes / 4,
       uploads: { pieceBytesMax: this.#messageBytes - 1024, ...this.#options.uploads },
       hasMemoryFor: (estimate) => this.#options.hasMemoryFor?.(estimate, id) ?? true,
+      ...(this.#options.measuresRoom === true && this.#shortageOptions(id, process, groups)),
       ...(retention === undefined ? {} : { retention }),
       ...(featureVersionOf === undefined ? {} : { featureVersion: featureVersionOf(id) }),
       ...(tickMs === undefined ? {} : { tickMs }),
@@ -348,6 +356,27 @@ export class TestCluster {
       }
       throw error;
     }
+  }
+
+  #shortageOptions(
+    id: number,
+    process: NodeProcess,
+    groups: Map<number, ReplicatedLog>,
+  ): Pick<ClusterMemberOptions, "logRecovery" | "measureShortage"> {
+    const disk = this.disk(id);
+    return {
+      measureShortage: () => (disk.isExhausted ? "its disk has no space left" : this.shortages.get(id)),
+      logRecovery: {
+        isDue: () => this.#outOfSpace.has(process) && !disk.isExhausted,
+        run: async () => {
+          const logs = [...groups.values()];
+          groups.clear();
+          await Promise.allSettled(logs.map((log) => log.close()));
+          if (!process.isOver) disk.crash();
+          this.#outOfSpace.delete(process);
+        },
+      },
+    };
   }
 
   /** Work takes no virtual time, so this clock ends a slice after each step. */
@@ -446,7 +475,8 @@ export class TestCluster {
       onFenced: (error) => {
         if (process.isOver) return;
         this.problems.push({ node: id, group, error });
-        this.onFenced(id, error.code);
+        if (this.#options.measuresRoom && error.message.includes("disk-full")) this.#outOfSpace.add(process);
+        else this.onFenced(id, error.code);
       },
     });
     return log;

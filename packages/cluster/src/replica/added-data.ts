@@ -1,0 +1,53 @@
+/** Tells the writes that add data from those that a full shard still accepts (TX-63). */
+import { isSystemTable } from "@khonsu/core/internal";
+import { decodeBatches } from "@khonsu/core/values";
+import type { ShardStateMachine } from "../shard/state-machine.ts";
+import type { Write } from "../shard/transaction.ts";
+
+/** The approximate memory overhead of a write, excluding its key and rows. */
+const WRITE_BYTES = 512;
+/** A table without rows is never larger than this, unless it has thousands of columns. */
+const EMPTY_BYTES_MAX = 2 ** 17;
+
+/** The approximate size of the writes in memory. */
+export function writtenBytes(writes: readonly Write[]): number {
+  let bytes = 0;
+  for (const { key, operation } of writes) {
+    bytes += WRITE_BYTES + key.length;
+    if (operation.kind === "put") bytes += operation.value.length;
+    if (operation.kind === "merge") for (const { rows } of operation.steps) bytes += rows.length;
+    if (operation.kind === "rows") for (const { put } of operation.steps) bytes += put?.length ?? 0;
+  }
+  return bytes;
+}
+
+/** The first of the writes that adds data to the shard. */
+export function firstAddition(writes: readonly Write[], { versions }: ShardStateMachine): Write | undefined {
+  return writes.find((write) => addsData(write, versions.newest(write.key)?.value?.byteLength));
+}
+
+/** @param storedBytes the size of the key's value; undefined if it has none */
+function addsData({ key, operation }: Write, storedBytes: number | undefined): boolean {
+  if (isSystemTable(key)) return false;
+  switch (operation.kind) {
+    case "rows":
+      return operation.steps.some(({ put }) => put !== undefined);
+    case "merge":
+      // An app declares its tables before it serves.
+      return storedBytes !== undefined || operation.steps.some(({ change }) => change === undefined);
+    case "put":
+      // DELETE in a table without a key writes the remaining rows, and TRUNCATE writes none.
+      return operation.value.length >= (storedBytes ?? 0) && !isEmptyTable(operation.value);
+    case "delete":
+    case "ensure":
+      return false;
+  }
+}
+
+function isEmptyTable(value: Uint8Array): boolean {
+  try {
+    return value.length <= EMPTY_BYTES_MAX && decodeBatches(value).every(({ numRows }) => numRows === 0);
+  } catch {
+    return false;
+  }
+}

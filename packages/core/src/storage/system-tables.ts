@@ -1,0 +1,9 @@
+const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
+
+/**
+ * Whether the key is a table in which Khonsu keeps its own records, such as the outcomes of calls. A full
+ * store accepts writes to these, because no function could run without them, not even to delete data.
+ */
+export function isSystemTable(key: string): boolean {
+  return SYSTEM_TABLE.test(key);
+}
