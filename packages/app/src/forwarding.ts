@@ -24,12 +24,12 @@ export interface ForwardedCall extends CallRequest {
 export interface ForwardingOptions {
   readonly self: number;
   readonly runtime: Runtime;
-  /** The leader of the key's shard, or else another of its replicas; undefined if neither is known. */
+  /** The leader of the key's shard, or else another of its replicas; undefined if neither is reachable. */
   readonly nodeOf: (key: string) => number | undefined;
   readonly send: (to: number, body: string) => Promise<string>;
 }
 
-/** A node without a replica does not know the leader, so a call may pass through a follower. */
+/** A node without a replica may not know the leader, so a call may pass through a follower. */
 const HOPS_MAX = 2;
 /** The interval at which a forwarded call checks whether its leader has been replaced, in milliseconds. */
 const LEADER_CHECK_MS = 100;

@@ -91,6 +91,50 @@ test("a new route does not apply to the ids that a running version has fixed", a
   for (const { running } of [old, next]) expect(await send(subject, running, request)).toBe(1);
 });
 
+describe("AP-36: while the table of the routes cannot be reached", () => {
+  /** A store whose transactions hang once they use a table that is down. */
+  function without({ store }: TestStore, isDown: (table: string) => boolean): TestStore["store"] {
+    const transact: TestStore["store"]["transact"] = (body, options) =>
+      store.transact((tx) => {
+        const table = tx.table.bind(tx) as (key: string, ...rest: unknown[]) => unknown;
+        const silent = { get: () => new Promise(() => {}) };
+        return body(
+          Object.assign(tx, {
+            table: (key: string, ...rest: unknown[]) => (isDown(key) ? silent : table(key, ...rest)),
+          }),
+        );
+      }, options);
+    return Object.assign(Object.create(store), { transact });
+  }
+  const isRoutes = (table: string) => /^(khonsu[0-4]\/)?khonsu\.routes\.v1$/.test(table);
+
+  test("calls continue, and a version with a new route runs none of them again", async () => {
+    await using subject = await embedded();
+    let isCutOff = false;
+    const store = without(subject, (table) => isCutOff && isRoutes(table));
+    const versions = [(await start(counterOn("old"), { ...subject, store })).running];
+    isCutOff = true;
+    for (let count = 1; count <= 40; count++) {
+      await subject.runtime.elapse(3 * MINUTE_MS);
+      const request = requestOf(subject);
+      expect(await send(subject, versions[0]!, request)).toBe(count);
+      if (count === 20) versions.push((await start(counterOn("new"), subject)).running);
+      expect(await send(subject, versions.at(-1)!, request)).toBe(count);
+    }
+    expect(await hasOutcomes(subject, "new")).toBe(true);
+  });
+
+  test("a new route waits for all spare tables, but its version serves", async () => {
+    await using subject = await embedded();
+    await start(counterOn("old"), subject);
+    await subject.runtime.elapse(60 * MINUTE_MS);
+    const store = without(subject, (table) => table === "khonsu3/khonsu.routes.v1");
+    const { running } = await start(counterOn("new"), { ...subject, store });
+    expect(await send(subject, running, requestOf(subject))).toBe(1);
+    expect([await hasOutcomes(subject, "old"), await hasOutcomes(subject, "new")]).toEqual([true, false]);
+  });
+});
+
 test("outcomes follow their routes through splits", async () => {
   await using subject = await cluster();
   const { nodes } = subject;

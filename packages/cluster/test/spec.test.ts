@@ -32,7 +32,7 @@ function filesUnder(directory: string): string[] {
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = featureVersion.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
-  expect(numbered).toEqual(Array.from({ length: 62 }, (_, i) => `TX-${i + 1}`));
+  expect(numbered).toEqual(Array.from({ length: 65 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
@@ -84,9 +84,16 @@ test("every invariant has a scenario", () => {
   const files = [
     ...readdirSync(`${PACKAGE}scenarios`).map((name) => `${PACKAGE}scenarios/${name}`),
     ...filesUnder(`${PACKAGE}src`).filter((name) => name.endsWith(".test.ts")),
-    ...["rules", "prefetch", "earlier-commits", "idle-shards", "starvation.slow", "large-entries.long"].map(
-      (name) => `${PACKAGE}test/simulated/${name}.test.ts`,
-    ),
+    ...[
+      "rules",
+      "prefetch",
+      "earlier-commits",
+      "idle-shards",
+      "shard-down",
+      "full-nodes",
+      "starvation.slow",
+      "large-entries.long",
+    ].map((name) => `${PACKAGE}test/simulated/${name}.test.ts`),
   ];
   const covered = new Set(files.flatMap((name) => [...idsIn(readFileSync(name, "utf8"))]));
   const without = [...rows].filter(([id, { outside }]) => !covered.has(id) && !/2pc `[\w-]+`/.test(outside));

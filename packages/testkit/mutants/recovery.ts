@@ -67,6 +67,14 @@ const mutants: readonly Mutant[] = [
     replace: "if (!isSame && clock < 0) return",
   },
   {
+    name: "tx-65-lock-shard-awaited",
+    trial: inCluster("test/simulated/shard-down.test.ts"),
+    description: "A transaction waits for the shard of the advisory locks although it is down.",
+    file: cluster("session/locks/lock-shard.ts"),
+    search: "if (isSilent && isProbed) health.isDown = true;",
+    replace: "",
+  },
+  {
     name: "tx-62-resolved-unchecked",
     trial: inCluster("test/simulated/idle-shards.test.ts"),
     description: "A policy resolves a conflict with a commit that preceded the transaction.",

@@ -350,11 +350,10 @@ export class KhonsuNode implements RunningNode {
     if (settings === undefined) return undefined;
     // A node without an app starts faster without these modules.
     const { AppHost } = await import("../app/app-host.ts");
+    const isLinked = (node: number): boolean => this.#peers!.isLinked(node);
     const nodeOf = (key: string): number | undefined => {
-      const { node } = this.#member!;
-      const shard = node.router.placement.shardOf(key);
-      const replica = node.replicaOf(shard);
-      return replica ? replica.consensus.status().leader : node.router.placement.replicasOf(shard)[0];
+      const { router } = this.#member!.node;
+      return router.nodeFor(router.placement.shardOf(key), isLinked);
     };
     // A call may wait for its batch, run in it, run alone, and store its error.
     const send = async (to: number, body: string) =>

@@ -3,6 +3,9 @@
  * the attempts of one call may reach versions of the app that name different ones. So the store records, for
  * each mutation, the route of each period of ids. A version fixes the next period some minutes ahead, and
  * then needs no further read. Only the times in the ids are compared, so the clocks need not be right.
+ *
+ * AP-36: the shard of that record may be down. A period can therefore also be extended in any one of several
+ * spare tables, whereas a new route has to be written to all of them.
  */
 import { type MaybePromise, rowType, type TransactionContext } from "@khonsu/core";
 import { Float64, Utf8 } from "@khonsu/core/apache-arrow";
@@ -11,6 +14,11 @@ import type { Environment } from "../options.ts";
 import { type AppStore, SERIALIZABLE } from "./call.ts";
 
 const ROUTES = "khonsu.routes.v1";
+/** Keys are placed by their prefixes, so some of this many are likely to be in a shard that serves. */
+const SPARES = Array.from({ length: 16 }, (_, number) => `khonsu${number}/${ROUTES}`);
+/** How long the main table, and then each spare one, may take before the next is tried, in milliseconds. */
+const FIRST_WAIT_MS = 500;
+const NEXT_WAIT_MS = 100;
 const RoutesRow = rowType({ name: new Utf8(), until: new Float64(), periods: new Utf8() }, { key: "name" });
 /** How far ahead the routes are fixed, in milliseconds. A quarter of it exceeds the lead of any id. */
 const AHEAD_MS = 600_000;
@@ -23,6 +31,8 @@ interface Fixed {
   readonly until: number;
   readonly periods: readonly Period[];
 }
+
+type Attempt = (tx: TransactionContext, name: string, route: string) => Promise<Fixed>;
 
 export class OutcomeRoutes {
   /** The routes that this version names, by mutation. */
@@ -44,7 +54,8 @@ export class OutcomeRoutes {
   async open(): Promise<void> {
     if (this.#named.length === 0) return;
     await this.#store.transact((tx) => tx.defineTable(ROUTES, RoutesRow), SERIALIZABLE);
-    await this.#extend();
+    // A spare table that is still empty does not tell the routes, so this needs the main one.
+    await this.#extend([this.#fix, this.#prolongIn(ROUTES)]);
   }
 
   /**
@@ -54,7 +65,10 @@ export class OutcomeRoutes {
   routeOf(name: string, idMs: number): MaybePromise<string | undefined> {
     const route = this.#fixedRoute(name, idMs);
     if (idMs < this.#fixed.get(name)!.until - AHEAD_MS / 4) return route;
-    this.#extending ??= this.#extend()
+    this.#extending ??= this.#extend([
+      this.#fix,
+      ...[ROUTES, ...SPARES].map((table) => this.#prolongIn(table)),
+    ])
       .catch((error) => this.#environment.onEvent({ kind: "storeFailed", error }))
       .finally(() => {
         this.#extending = undefined;
@@ -67,25 +81,78 @@ export class OutcomeRoutes {
     return idMs < until ? periods.findLast(([fromMs]) => fromMs <= idMs)![1] : undefined;
   }
 
-  async #extend(): Promise<void> {
-    const fixAll = (tx: TransactionContext) =>
-      Promise.all(
-        this.#named.map(async ([name, route]) => [name, await this.#fix(tx, name, route)] as const),
-      );
-    const options = { ...SERIALIZABLE, timeout: this.#environment.limits.timeoutMs };
-    this.#fixed = new Map(await this.#store.transact(fixAll, options));
+  /** Takes the result of the attempt that succeeds first. The next one starts if the others are slow. */
+  async #extend(attempts: readonly Attempt[]): Promise<void> {
+    const { limits, runtime } = this.#environment;
+    const options = { ...SERIALIZABLE, timeout: limits.timeoutMs };
+    const started: Promise<Map<string, Fixed>>[] = [];
+    for (const attempt of attempts) {
+      const fixAll = async (tx: TransactionContext) =>
+        new Map(
+          await Promise.all(
+            this.#named.map(async ([name, route]) => [name, await attempt(tx, name, route)] as const),
+          ),
+        );
+      started.push(this.#store.transact(fixAll, options));
+      const succeeded = await new Promise<boolean>((resolve) => {
+        const cancel = runtime.schedule(started.length === 1 ? FIRST_WAIT_MS : NEXT_WAIT_MS, () =>
+          resolve(false),
+        );
+        void Promise.any(started)
+          .finally(cancel)
+          .then(
+            () => resolve(true),
+            () => resolve(false),
+          );
+      });
+      if (succeeded) break;
+    }
+    this.#fixed = await Promise.any(started).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
   }
 
-  async #fix(tx: TransactionContext, name: string, route: string): Promise<Fixed> {
-    const table = tx.table(ROUTES, RoutesRow);
-    const row = (await table.get(name)) ?? { until: 0, periods: "[]" };
-    const periods: Period[] = JSON.parse(row.periods);
+  /** Extends the periods in the main table, with this version's route. */
+  readonly #fix: Attempt = async (tx, name, route) => {
+    const main = (await readFixed(tx, ROUTES, name)) ?? { until: 0, periods: [] };
     const now = this.#environment.wallClock();
     // Another node has just done this.
-    if (row.until > now + AHEAD_MS / 2) return { until: row.until, periods };
-    if (periods.at(-1)?.[1] !== route) periods.push([row.until, route]);
-    const until = now + AHEAD_MS;
-    table.upsert({ name, until, periods: JSON.stringify(periods) });
-    return { until, periods };
+    if (main.until > now + AHEAD_MS / 2) return main;
+    const last = main.periods.at(-1)?.[1];
+    if (last === undefined || last === route)
+      return writeFixed(tx, ROUTES, name, {
+        until: now + AHEAD_MS,
+        periods: last === undefined ? [[0, route]] : main.periods,
+      });
+    // AP-36: the former route may have been fixed further in any spare table, and must not be from now on.
+    const spares = await Promise.all(SPARES.map((table) => readFixed(tx, table, name)));
+    const from = Math.max(main.until, ...spares.map((spare) => spare?.until ?? 0));
+    const fixed = {
+      until: Math.max(from, now + AHEAD_MS),
+      periods: [...main.periods, [from, route] as Period],
+    };
+    for (const table of SPARES) writeFixed(tx, table, name, fixed);
+    return writeFixed(tx, ROUTES, name, fixed);
+  };
+
+  /** Extends the last period in one table, whichever route it has. */
+  #prolongIn(table: string): Attempt {
+    return async (tx, name, route) => {
+      const stored = await readFixed(tx, table, name);
+      const known = this.#fixed.get(name) ?? { until: 0, periods: [[0, route]] };
+      // An earlier release adds a period only to the main table.
+      const { periods } =
+        stored !== undefined && stored.periods.length >= known.periods.length ? stored : known;
+      const until = Math.max(stored?.until ?? 0, this.#environment.wallClock() + AHEAD_MS);
+      return writeFixed(tx, table, name, { until, periods });
+    };
   }
+}
+
+async function readFixed(tx: TransactionContext, table: string, name: string): Promise<Fixed | undefined> {
+  const row = await tx.table(table, RoutesRow).get(name);
+  return row && { until: row.until, periods: JSON.parse(row.periods) };
+}
+
+function writeFixed(tx: TransactionContext, table: string, name: string, fixed: Fixed): Fixed {
+  tx.table(table, RoutesRow).upsert({ name, until: fixed.until, periods: JSON.stringify(fixed.periods) });
+  return fixed;
 }

@@ -115,3 +115,23 @@ test("a snapshot that this node has applied is read locally regardless of the le
   expect(asked[0]).toBe(1);
   expect(asked.length).toBeGreaterThan(1);
 });
+
+test("AP-13: a replica names its leader for a call, unless the link to it is down", () => {
+  const { router } = routerOn({ leader: 3 });
+  expect([router.nodeFor(0, () => true), router.nodeFor(0, (node) => node !== 3)]).toEqual([3, undefined]);
+});
+
+test("AP-13: a node without a replica names one that is reachable, and then the leader", async () => {
+  const router = new Router({
+    placement: { shardCount: 1, shardOf: () => 0, shardsOf: () => [0], replicasOf: () => [2, 3, 4] },
+    runtime: systemRuntime,
+    self: 1,
+    leaderOf: () => undefined,
+    transport: {
+      ask: async (node) => (node === 4 ? { kind: "valid" } : { kind: "unavailable", message: "" }),
+    },
+  });
+  expect(router.nodeFor(0, (node) => node !== 2)).toBe(3);
+  await expect.poll(() => router.nodeFor(0, (node) => node !== 2)).toBe(4);
+  expect(router.nodeFor(0, (node) => node !== 4)).toBe(2);
+});

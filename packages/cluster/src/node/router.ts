@@ -159,6 +159,23 @@ export class Router implements ShardAccess {
     return response.status;
   }
 
+  /**
+   * Where to send work that is best done at the leader of a shard. A node without a replica looks for the
+   * leader in the background, and names another replica meanwhile. Undefined during an election.
+   *
+   * @param isLinked whether another node is reachable at present
+   */
+  nodeFor(shard: number, isLinked: (node: number) => boolean): number | undefined {
+    const { leaderOf, placement, self } = this.#options;
+    const isReachable = (node: number | undefined) => node !== undefined && (node === self || isLinked(node));
+    const leader = leaderOf?.(shard);
+    if (isReachable(leader)) return leader;
+    const replicas = placement.replicasOf(shard);
+    if (self !== undefined && replicas.includes(self)) return undefined;
+    this.#searchLeaderIfDue(shard);
+    return [this.#found.get(shard)?.leader, ...replicas].find(isReachable);
+  }
+
   /** A follower forwards a commit to the leader's log, past the leader's claims (TX-50, TX-56). */
   #searchLeaderIfDue(shard: number): void {
     const { leaderOf, runtime } = this.#options;

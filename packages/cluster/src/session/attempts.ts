@@ -14,7 +14,7 @@ import { ClusterTransaction } from "./cluster-transaction.ts";
 import { commitReadOnly } from "./commit.ts";
 import { AdvisoryLockClient } from "./locks/advisory-lock-client.ts";
 import { ClaimClient } from "./locks/claim-client.ts";
-import { footprintOf } from "./locks/lock-names.ts";
+import { footprintOf, ownShardOf } from "./locks/lock-names.ts";
 import { Prefetch, prefetchWithLock, rowsToPrefetch } from "./prefetch.ts";
 import { afterFailure, afterWait, NO_FAILURES, nextAttempt, type RetryHistory } from "./retry-policy.ts";
 import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
@@ -157,7 +157,11 @@ export class ClusterAttempts
 
   async #awaitLock(former: ClusterState, rows: readonly RowsRead[]): Promise<LockResponse | undefined> {
     this.#lock ??= new AdvisoryLockClient(this.host);
-    const response = await this.#lock.take(footprintOf(former), prefetchWithLock(former, rows));
+    const response = await this.#lock.take(
+      footprintOf(former),
+      prefetchWithLock(former, rows),
+      ownShardOf(former),
+    );
     if (response?.isGranted !== true) await pause(this.runtime, this.#backoff(this.#history.failures));
     return response;
   }

@@ -145,6 +145,11 @@ export class PeerNetwork {
     return Promise.reject(new TransportError("KHONSU_PEER_UNREACHABLE", message));
   }
 
+  /** Whether a link to the node is up. @internal */
+  isLinked(node: number): boolean {
+    return this.#peers.get(node)?.isLinked === true;
+  }
+
   /** The links to all known nodes, by number. */
   status(): PeerStatus[] {
     return [...this.#peers.values()].sort((a, b) => a.node - b.node).map((peer) => peer.status());

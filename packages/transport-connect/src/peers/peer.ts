@@ -62,6 +62,10 @@ export class Peer {
     this.#context = context;
   }
 
+  get isLinked(): boolean {
+    return this.#link !== undefined;
+  }
+
   /** Whether the node has no address and no link. */
   get isForgotten(): boolean {
     return this.#addresses.current === undefined && this.#link === undefined && this.#yielding.size === 0;

@@ -2,7 +2,7 @@
  * The advisory lock of one `transact` call. After a conflict it requests a lock on all keys that its last
  * attempt touched, and reruns the body once the lock is granted. One leader grants the locks for all shards,
  * so that a transaction never holds one lock while it waits for another. If no lock is granted, the next
- * attempt starts anyway (TX-33).
+ * attempt starts anyway (TX-33). While that leader is missing, a shard of the transaction stands in (TX-65).
  */
 
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -15,6 +15,7 @@ import {
 import type { LockResponse } from "../../ports/messages.ts";
 import { DEFAULT_LOCK_LIMITS } from "../../replica/locks/advisory-locks.ts";
 import type { SessionHost } from "../session-host.ts";
+import { isLockShardDown, sendLockRequest, unlessLockShardIsDown } from "./lock-shard.ts";
 
 /** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
 const RENEW_MS = 200;
@@ -35,6 +36,9 @@ export class AdvisoryLockClient {
   #isTokenUsed = false;
   /** The lock that the transaction holds or waits for. */
   #request: AdvisoryLockRequest | undefined = undefined;
+  /** The shard that was asked last, and whether it has granted the lock. */
+  #shard = LOCK_SHARD;
+  #isHeld = false;
   #cancelRenewal: (() => void) | undefined = undefined;
 
   constructor(host: SessionHost) {
@@ -43,10 +47,14 @@ export class AdvisoryLockClient {
     this.#since = host.clock.next();
   }
 
-  /** Resolves with the last response, if there is one. Never rejects. */
+  /**
+   * Resolves with the last response, if there is one. Never rejects.
+   * @param ownShard a shard that the transaction needs in any case
+   */
   async take(
     footprint: Footprint,
     prefetch?: AdvisoryLockRequest["prefetch"],
+    ownShard = LOCK_SHARD,
   ): Promise<LockResponse | undefined> {
     const written = footprint.written.slice(0, ADVISORY_LOCK_KEYS_MAX);
     const read = footprint.read.slice(0, ADVISORY_LOCK_KEYS_MAX - written.length);
@@ -61,11 +69,9 @@ export class AdvisoryLockClient {
     // A repeated request keeps its position in the queue, which is ordered by `since`.
     for (;;) {
       const sentAt = runtime.now();
-      const response = await this.#acquire(request, prefetch);
-      const isGranted = response?.isGranted;
-      if (isGranted) this.#scheduleRenewal(request, runtime.now() + HOLD_MAX_MS);
-      const wasQueued = isGranted === false && runtime.now() - sentAt >= QUEUED_MS;
-      if (!wasQueued || runtime.now() >= deadline) return response;
+      const response = await this.#acquireAnywhere(request, ownShard, prefetch);
+      if (response?.isGranted) this.#scheduleRenewal(request, runtime.now() + HOLD_MAX_MS);
+      if (!this.#wasQueued(response, sentAt) || runtime.now() >= deadline) return response;
     }
   }
 
@@ -82,41 +88,72 @@ export class AdvisoryLockClient {
     this.#host.advisoryLocks.remove(this.#request);
     this.#request = undefined;
     this.#cancelRenewal?.();
-    this.#release();
+    this.#isHeld = false;
+    this.#release(this.#shard);
   }
 
   #scheduleRenewal(request: AdvisoryLockRequest, until: number): void {
     const { runtime } = this.#host;
     if (this.#request !== request || runtime.now() >= until) return;
     this.#cancelRenewal = runtime.schedule(RENEW_MS, () => {
-      void this.#acquire(request).then(
+      void this.#acquire(this.#shard, request).then(
         (response) => response?.isGranted && this.#scheduleRenewal(request, until),
       );
     });
   }
 
+  /** TX-65: asks the lock shard, or `ownShard` if that one grants no locks. */
+  async #acquireAnywhere(
+    request: AdvisoryLockRequest,
+    ownShard: number,
+    prefetch: AdvisoryLockRequest["prefetch"],
+  ): Promise<LockResponse | undefined> {
+    const host = this.#host;
+    if (ownShard === LOCK_SHARD) return this.#acquire(LOCK_SHARD, request, prefetch);
+    if (!isLockShardDown(host)) {
+      const sentAt = host.runtime.now();
+      const response = await unlessLockShardIsDown(host, this.#acquire(LOCK_SHARD, request, prefetch));
+      if (response?.isGranted || this.#wasQueued(response, sentAt) || this.#request !== request)
+        return response;
+    }
+    return this.#acquire(ownShard, request);
+  }
+
+  #wasQueued(response: LockResponse | undefined, sentAt: number): boolean {
+    return response?.isGranted === false && this.#host.runtime.now() - sentAt >= QUEUED_MS;
+  }
+
   /** @returns undefined if there is no response, or if the lock is no longer wanted */
   async #acquire(
+    shard: number,
     request: AdvisoryLockRequest,
     prefetch?: AdvisoryLockRequest["prefetch"],
   ): Promise<LockResponse | undefined> {
-    const response = await this.#send(prefetch === undefined ? request : { ...request, prefetch });
-    // The release may have overtaken this request.
-    if (response?.isGranted && this.#request === undefined) this.#release();
-    return this.#request === request ? response : undefined;
+    if (shard !== this.#shard) this.#releaseHeld();
+    this.#shard = shard;
+    const response = await sendLockRequest(
+      this.#host,
+      shard,
+      prefetch === undefined ? request : { ...request, prefetch },
+    );
+    // The release may have overtaken this request, or the transaction has turned to another shard.
+    if (response?.isGranted && (this.#request === undefined || shard !== this.#shard)) this.#release(shard);
+    if (shard !== this.#shard || this.#request !== request) return undefined;
+    this.#isHeld = response?.isGranted === true;
+    return response;
   }
 
-  #release(): void {
-    void this.#send({ token: this.#token, since: this.#since, written: [], read: [] });
+  #releaseHeld(): void {
+    if (this.#isHeld) this.#release(this.#shard);
+    this.#isHeld = false;
   }
 
-  async #send(request: AdvisoryLockRequest): Promise<LockResponse | undefined> {
-    try {
-      const response = await this.#host.shards.ask(LOCK_SHARD, { kind: "turn", request });
-      return response.kind === "turn" ? response : undefined;
-    } catch {
-      // If the cluster cannot be reached, the attempt itself fails with the reason.
-      return undefined;
-    }
+  #release(shard: number): void {
+    void sendLockRequest(this.#host, shard, {
+      token: this.#token,
+      since: this.#since,
+      written: [],
+      read: [],
+    });
   }
 }

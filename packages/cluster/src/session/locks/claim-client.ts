@@ -9,6 +9,7 @@ import { scanPlan } from "@khonsu/core/transactions";
 import { type ClaimRequest, type OwnClaim, releaseOf } from "../../ports/claim-request.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
 import type { Validation } from "../../shard/validate.ts";
+import { within } from "../../time/pause.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { ClaimPlan, ClaimUsage } from "../retry-policy.ts";
 import type { SessionHost } from "../session-host.ts";
@@ -19,6 +20,8 @@ const ROWS_MAX = 4096;
 
 type Claimed = Pick<ClaimRequest, "keys" | "ranges" | "rows">;
 
+/** TX-65: how long a claim on a prefix waits for a shard that may be down and not needed, in milliseconds. */
+const UNUSED_SHARD_MS = 250;
 const NOTHING: Claimed = { keys: [], ranges: [], rows: [] };
 
 /** The claim of one attempt, in all shards. */
@@ -44,8 +47,13 @@ class Claim implements OwnClaim {
     this.#since = since;
   }
 
-  async take(claims: ReadonlyMap<number, Claimed>): Promise<void> {
-    await Promise.all(Array.from(claims, ([shard, claimed]) => this.#request(shard, claimed)));
+  /** @param used the shards that the last attempt depended on */
+  async take(claims: ReadonlyMap<number, Claimed>, used: ReadonlySet<number>): Promise<void> {
+    const requests = Array.from(claims, ([shard, claimed]) => {
+      const sent = this.#request(shard, claimed);
+      return used.has(shard) ? sent : within(this.#host.runtime, UNUSED_SHARD_MS, sent, () => {});
+    });
+    await Promise.all(requests);
     this.#grantedAt = this.#host.runtime.now();
   }
 
@@ -116,7 +124,9 @@ export class ClaimClient {
     this.#current = new Claim(this.#host, this.#since, holdMs);
     this.#noteKeys(former);
     const prefix = scope === "prefix" ? this.#varyingPrefix : undefined;
-    return this.#current.take(claimsOf(former, scope !== "rows", prefix));
+    const exact = claimsOf(former, scope !== "rows", undefined);
+    const claims = prefix === undefined ? exact : claimsOf(former, true, prefix);
+    return this.#current.take(claims, new Set(exact.keys()));
   }
 
   #noteKeys(state: ClusterState): void {

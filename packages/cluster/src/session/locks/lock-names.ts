@@ -29,6 +29,12 @@ export function footprintOf({ isolation, reads, writes }: ClusterState): Footpri
   return { written, read };
 }
 
+/** TX-65: the lowest shard that an attempt has written, or else read. Its rivals mostly have the same. */
+export function ownShardOf({ host, reads, writes }: ClusterState): number | undefined {
+  const written = writes.entries.map(({ key }) => host.shards.placement.shardOf(key));
+  return written.length === 0 ? reads.shards()[0] : written.reduce((a, b) => Math.min(a, b));
+}
+
 /** How many transactions hold or await a lock on a written key, or on the most contended of its rows. */
 export function contentionOf({ intent, key }: WriteIntent, locks: AdvisoryLockTable): number {
   if (locks.isEmpty) return 0;

@@ -8,7 +8,7 @@ import type { KeyRange } from "@khonsu/core/isolation";
 import type { AbortScope } from "@khonsu/core/transactions";
 import { ClusterError } from "../../errors.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
-import { backoff, pause } from "../../time/pause.ts";
+import { backoff, pause, within } from "../../time/pause.ts";
 import { type CertifiedSnapshot, KeysMoved } from "../cluster-state.ts";
 import { partOf, shardsWithKeys } from "../parts.ts";
 import type { ReadLog } from "../read-log.ts";
@@ -21,12 +21,14 @@ const BACKOFF_CAP_MS = 10;
 /** More ranges than this become one around all of them, and so do fewer after this many attempts. */
 const RANGES_MAX = 4;
 const NARROW_ATTEMPTS_MAX = 8;
+/** TX-65: a shard that takes longer, in milliseconds, is left out. The reader may not need it. */
+const RESPONSE_MS = 250;
 const ALL_KEYS: KeyRange = { low: "", high: undefined, isHighIncluded: false };
 
 /**
  * Undefined if the certification fails.
  *
- * @param reads those of the last attempt; undefined to certify all keys
+ * @param reads those of the last attempt; undefined to certify all keys of the shards that respond
  */
 export async function certifySnapshot(
   host: SessionHost,
@@ -38,7 +40,8 @@ export async function certifySnapshot(
   reads?.follow(keys);
   const [narrow, shards] = reads
     ? [rangesAround(reads), reads.shards()]
-    : [[ALL_KEYS], shardsWithKeys(placement)];
+    : [[ALL_KEYS], await respondingShards(host)];
+  if (shards.length === 0) return undefined;
   const parts = shards.map((shard) => partOf(keys, shard, undefined));
   for (let attempt = 1; attempt <= ATTEMPTS_MAX && abort?.error === undefined; attempt++) {
     const isWide = narrow.length > (attempt > NARROW_ATTEMPTS_MAX ? 1 : RANGES_MAX);
@@ -60,6 +63,19 @@ export async function certifySnapshot(
     await pause(host.runtime, backoff(host.runtime, attempt, 1, BACKOFF_CAP_MS));
   }
   return undefined;
+}
+
+async function respondingShards({ runtime, shards }: SessionHost): Promise<number[]> {
+  const all = shardsWithKeys(shards.placement);
+  const responds = (shard: number) =>
+    shards.ask(shard, { kind: "identities", keys: [] }).then(
+      () => true,
+      () => false,
+    );
+  const results = await Promise.all(
+    all.map((shard) => within(runtime, RESPONSE_MS, responds(shard), () => false)),
+  );
+  return all.filter((_, i) => results[i]);
 }
 
 /** The shards of a scan may stop at different keys, so ranges that overlap become one. */

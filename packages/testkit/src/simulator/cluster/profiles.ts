@@ -19,6 +19,8 @@ export interface Profile {
   readonly measuresRoom?: boolean;
   /** Whether every run loses the data of one node, and checks when nodes become ready. */
   readonly losesData?: boolean;
+  /** Whether the cluster has five nodes, and one of its shards loses its majority at the end. */
+  readonly hasOutage?: boolean;
   /** The probability that a replica pauses before it applies an entry. Default 0. */
   readonly slowApplies?: number;
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
@@ -506,6 +508,16 @@ const TABLE = {
     mayLose: false,
     transactions: [20, 30],
     faultsMs: [2000, 4000],
+  },
+  outage: {
+    ...BROAD,
+    about: "one shard loses its majority at the end, and the others make progress (TX-65, AP-13, AP-36)",
+    hasOutage: true,
+    faults: DELAYS,
+    mayLose: false,
+    shardsMin: 3,
+    transactions: [20, 30],
+    faultsMs: [500, 1000],
   },
   slow: {
     ...BROAD,

@@ -20,6 +20,7 @@ import { checkRoom } from "./check-room.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
+import { checkOutage } from "./outage.ts";
 import { type ClusterPart, type ClusterPlan, DURING_MIGRATIONS, planCluster } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
@@ -68,7 +69,8 @@ function describePart(part: ClusterPart): string {
 
 async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promise<RunResult> {
   const { setup } = plan;
-  const { hasCalls, inDoubtMs, manner, restores, retention, slowApplies, tickMs } = PROFILES[setup.profile];
+  const { hasCalls, hasOutage, inDoubtMs, manner, restores, retention, slowApplies, tickMs } =
+    PROFILES[setup.profile];
   const cluster = await TestCluster.open({
     ...setup,
     seed: plan.seed,
@@ -79,7 +81,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     slowApplies,
     measuresRoom: PROFILES[setup.profile].measuresRoom,
     // The outcomes of calls are then in the shard of their route.
-    ...(hasCalls && setup.valueSeed % 2 === 0 && { delimiter: "/" }),
+    ...((hasOutage || (hasCalls && setup.valueSeed % 2 === 0)) && { delimiter: "/" }),
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
@@ -120,6 +122,7 @@ class ClusterSimulation {
   /** The node that stays down at the end. */
   #leftDown: number | undefined;
   #isHealed = false;
+  #servingShards: number | undefined;
 
   constructor(plan: ClusterPlan, cluster: TestCluster) {
     const { nodes, wipes } = plan.setup;
@@ -178,6 +181,10 @@ class ClusterSimulation {
     // A restarted node computes the age from its wall clock, which may be wrong.
     const { counts } = this.#injector;
     if (AGES_NEED_NONE.every((fault) => counts[fault] === undefined)) this.#clients.ages.check();
+    if (PROFILES[setup.profile].hasOutage) {
+      this.#servingShards = await checkOutage(this.#cluster, this.#prng.split("outage"));
+      this.#requireNoFailure();
+    }
   }
 
   /** Switches the shards to the latest feature version, which requires all nodes, before faults begin. */
@@ -226,6 +233,7 @@ class ClusterSimulation {
       ...this.#indexes?.counts,
       ...this.#calls?.counts,
       ...migrations,
+      ...(this.#servingShards !== undefined && { "shards serving in outages": this.#servingShards }),
       ok: outcomes("ok"),
       fail: outcomes("fail"),
       unknown: outcomes("unknown"),
