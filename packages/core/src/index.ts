@@ -90,8 +90,10 @@ export type {
   Page,
   PageOptions,
   RangeOptions,
+  ReadOptions,
   RowChanges,
   RowTableContext,
+  Selected,
   TableDescription,
 } from "./transaction/table-api.ts";
 export type {

@@ -32,6 +32,14 @@ const COLUMNS: readonly ((random: Random) => KeyValue)[] = [
   (random) => random.chance(),
 ];
 
+/** Columns that may be packed into one prefix. Some values do not fit. */
+const INTEGERS: readonly ((random: Random) => KeyValue)[] = [
+  (random) => random.below(3),
+  (random) => random.below(40) - 8,
+  (random) => 2 ** random.pick([0, 5, 30, 31, 32, 40, 46, 47, 52]) + random.below(3) - 1,
+  (random) => random.pick([-(2n ** 60n), 0, 2 ** 38, 2n ** 60n]),
+];
+
 /** Adds in the first third of the rounds, and mostly removes in the last. */
 function isAdding(random: Random, round: number): boolean {
   return random.below(10) < [9, 5, 0][round % 3]!;
@@ -44,18 +52,22 @@ function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): bool
 
 test.each([true, false])("trees (abbreviated keys: %s) and entry lists match a sorted array", (hasKeys) => {
   forSeeds(howMany(12, 150), (random) => {
-    const columns = [random.pick(COLUMNS), random.pick(COLUMNS)];
+    const packedParts = random.pick([0, 0, 2, 3]);
+    const columns = Array.from({ length: Math.max(2, packedParts + 1) }, (_, part) =>
+      random.pick(part < packedParts ? INTEGERS : COLUMNS),
+    );
     const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
     const entries: SortValue[][] = [];
     const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
     const rows = {
       parts: columns.length + 1,
+      packedParts,
       valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
       compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
     };
     const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
     const bound = (): Bound => ({
-      values: randomValues().slice(0, random.below(3)),
+      values: randomValues().slice(0, random.below(columns.length + 1)),
       isAfter: random.chance(),
     });
     const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
@@ -145,6 +157,24 @@ test.each<[string, (rowId: number) => SortValue]>([
   for (let rowId = 0; rowId < count; rowId++) tree.add(entryOf(rowId), rowId);
   expect(comparisons / count).toBeLessThan(0.5);
   expect(tree.arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) / count).toBeLessThan(22);
+});
+
+test("a tree of four small integers compares few rows", () => {
+  const entries = Array.from({ length: 20_000 }, (_, i) => [
+    1 + (i % 2),
+    i % 10,
+    3000 + Math.floor(i / 90),
+    i % 9,
+  ]);
+  let comparisons = 0;
+  const compare = (rowId: number, values: readonly SortValue[]) => {
+    comparisons++;
+    return comparePrefixes(entries[rowId]!, values);
+  };
+  const valueAt = (rowId: number, part: number) => entries[rowId]![part]!;
+  const tree = finish(BTree.build({ parts: 4, packedParts: 3, valueAt, compare }, new Int32Array(), true));
+  for (const [rowId, entry] of entries.entries()) tree.add(entry, rowId);
+  expect(comparisons / entries.length).toBeLessThan(0.5);
 });
 
 test("a tree keeps its leaves full and in order while rows arrive all over it", () => {

@@ -7,6 +7,10 @@ import { ABORTED, type Expectation, REFUSED, VIOLATED } from "./sqlite-model.ts"
 import type { Subject } from "./subjects.ts";
 import { type TableValues, withExtra } from "./table-values.ts";
 
+/** Some reads are repeated with these columns only. */
+const CHOSEN = ["u", "n"] as const;
+const chosenOf = ({ u, n }: Record<string, unknown>) => ({ u, n });
+
 export class Steps {
   readonly #subject: Pick<Subject, "convert">;
   readonly #values: TableValues;
@@ -50,8 +54,12 @@ export class Steps {
       return to === from + 1 ? { prefix: [from] } : { from: [from], to: [to] };
     };
     switch (step.kind) {
-      case "get":
-        return plain(await table.get(keyOf(step.id)));
+      case "get": {
+        const row = await table.get(keyOf(step.id));
+        if (step.id % 2 === 0)
+          assert.deepEqual(await table.get(keyOf(step.id), { columns: CHOSEN }), row && chosenOf(row));
+        return plain(row);
+      }
       case "find":
         return plain(await table.by("byU").get(step.u));
       case "delete":
@@ -94,6 +102,10 @@ export class Steps {
         const { range, reverse, limit } = step;
         const query = { ...boundsOf(range), reverse, limit };
         const { rows, cursor: after } = await indexOf(range).page(query);
+        if (reverse) {
+          const chosen = await indexOf(range).page({ ...query, columns: CHOSEN });
+          assert.deepEqual(chosen, { rows: rows.map(chosenOf), cursor: after });
+        }
         const next = after === undefined ? [] : (await indexOf(range).page({ ...query, after })).rows;
         return [...rows, ...next].map(plain);
       }

@@ -8,12 +8,16 @@ import type {
   IndexContext,
   MaybePromise,
   MergeOptions,
+  Page,
   PageOptions,
   RangeOptions,
+  ReadOptions,
   Row,
   RowTableContext,
   RowType,
+  Selected,
   TransactionContext,
+  Unchecked,
 } from "@khonsu/core";
 import { guardedHook } from "./call.ts";
 import type { CallScope } from "./call-scope.ts";
@@ -121,15 +125,20 @@ class BatchedTable implements AnyTable {
     this.#scope = scope;
   }
 
-  get(key: unknown): MaybePromise<Row | undefined> {
-    return this.#scope.read(this.#open().get(key));
+  get<C extends string = never>(
+    key: unknown,
+    options?: ReadOptions<C>,
+  ): MaybePromise<Selected<Row, C> | undefined> {
+    return this.#scope.read(this.#open().get(key, options));
   }
 
   rows(): MaybePromise<Iterable<Row>> {
     return this.#scope.read(this.#open().rows());
   }
 
-  page(options?: PageOptions): ReturnType<AnyTable["page"]> {
+  page<_, C extends string = never>(
+    options?: PageOptions<Unchecked, C>,
+  ): MaybePromise<Page<Selected<Row, C>>> {
     return this.#scope.read(this.#open().page(options));
   }
 
@@ -185,7 +194,7 @@ class BatchedTable implements AnyTable {
     const scope = this.#scope;
     const index = () => this.#open().by(name);
     return {
-      get: (value) => scope.read(index().get(value)),
+      get: (value, options) => scope.read(index().get(value, options)),
       page: (options) => scope.read(index().page(options)),
       count: (range) => scope.read(index().count(range)),
       delete: (range) => scope.write(index().delete(range)),

@@ -11,15 +11,24 @@ import {
   type Page,
   type PageOptions,
   type RangeOptions,
+  type ReadOptions,
   type Row,
   type RowChanges,
   type RowTableContext,
   type RowType,
+  type Selected,
   type TableValues,
   type Unchecked,
 } from "@khonsu/core";
 import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
-import { type BoundOf, emptyTable, type IfUnknown, rowTypeOf, type SomeRowType } from "@khonsu/core/tables";
+import {
+  type BoundOf,
+  columnsIn,
+  emptyTable,
+  type IfUnknown,
+  rowTypeOf,
+  type SomeRowType,
+} from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
@@ -42,7 +51,10 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * const first = await client.transact((tx) => tx.table("orders", Order).by("byCustomer").get(42));
    * ```
    */
-  get<T = never>(value: V["value"] | IfUnknown<T>): Promise<R | undefined>;
+  get<T = never, C extends keyof R = never>(
+    value: V["value"] | IfUnknown<T>,
+    options?: ReadOptions<C>,
+  ): Promise<Selected<R, NoInfer<C>> | undefined>;
   /**
    * Returns rows in index order.
    *
@@ -53,7 +65,9 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
    * );
    * ```
    */
-  page<T = never>(options?: PageOptions<BoundOf<V, T>>): Promise<Page<R>>;
+  page<T = never, C extends keyof R = never>(
+    options?: PageOptions<BoundOf<V, T>, C>,
+  ): Promise<Page<Selected<R, NoInfer<C>>>>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -76,6 +90,7 @@ export interface ClusterIndex<R extends object, V extends IndexValues = Unchecke
   delete<T = never>(range: RangeOptions<BoundOf<V, T>>): Promise<number>;
 }
 
+type AnyReadOptions = ReadOptions<PropertyKey> | undefined;
 type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
 /** Copies the arguments of a method as those for `type.storedType`. */
 type ToStored<A> = (type: SomeRowType | undefined, given: A) => A;
@@ -120,14 +135,21 @@ export class ClusterTable<
    * const order = await client.transact((tx) => tx.table("orders", Order).get(7));
    * ```
    */
-  get(key: Key): Promise<R | undefined> {
-    return silence(this.#get(key));
+  get<C extends keyof R = never>(
+    key: Key,
+    options?: ReadOptions<C>,
+  ): Promise<Selected<R, NoInfer<C>> | undefined> {
+    return silence(this.#get(key, options) as Promise<Selected<R, C> | undefined>);
   }
 
-  async #get(key: Key): Promise<R | undefined> {
+  async #get(key: Key, options: AnyReadOptions): Promise<Row | undefined> {
     const [state, name, type] = [this.#state, this.#name, this.#type];
-    if (type === undefined) return this.#read((table, given) => table.get(given) as R | undefined, key);
+    if (type === undefined)
+      return this.#read((table, given) => table.get(...given), [key, options] as [Key, ReadOptions]);
     state.checkUsable(this.#scope);
+    const columns = columnsIn(options);
+    // This refuses unknown columns, and keeps the caller's array from changing during the request.
+    const chosen = columns && bindingOf(type, type.schema).projection(columns).names;
     const { keyColumn } = type;
     const wanted = bindingOf(type, type.schema).keyOf(key);
     // Later operations do not wait for this read, so that several rows are fetched at once.
@@ -138,7 +160,7 @@ export class ClusterTable<
       if (found === undefined) return undefined;
       const table = emptyTable(name, found.schema, undefined, keyColumn);
       const binding = bindTable(type, table);
-      return found.cells && (binding.rowOf(table.rows, found.cells) as R);
+      return found.cells && binding.projection(chosen).rowOf(table.rows, found.cells);
     } catch (error) {
       throw state.tables.noteRefusal(name, error);
     }
@@ -223,7 +245,9 @@ export class ClusterTable<
    * const { rows, cursor } = await client.transact((tx) => tx.table("orders", Order).page({ limit: 20 }));
    * ```
    */
-  page<T = never>(options: PageOptions<BoundOf<X["key"], T>> = {}): Promise<Page<R>> {
+  page<T = never, C extends keyof R = never>(
+    options: PageOptions<BoundOf<X["key"], T>, C> = {},
+  ): Promise<Page<Selected<R, NoInfer<C>>>> {
     return this.#index("").page(options);
   }
 
@@ -267,8 +291,13 @@ export class ClusterTable<
   #index(index: string): ClusterIndex<R> {
     const of = (table: AnyTable) => table.by(index);
     return {
-      get: (value) => this.#read((table, given) => of(table).get(given) as R | undefined, value),
-      page: (options = {}) => this.#read((table, given) => of(table).page(given) as Page<R>, options),
+      get: (value, options) =>
+        this.#read((table, given) => of(table).get(...given) as never, [value, options] as [
+          unknown,
+          ReadOptions,
+        ]),
+      page: (options = {}) =>
+        this.#read((table, given) => of(table).page(given) as never, options as PageOptions),
       count: (range = {}) => this.#read((table, given) => of(table).count(given), range),
       delete: (range) => this.#write((table, given) => of(table).delete(given), range),
     };

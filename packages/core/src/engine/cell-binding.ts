@@ -14,25 +14,21 @@ import { columnCodec } from "../row-codec/column-codec.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
 import { nullIn } from "../row-codec/row-binding.ts";
-import {
-  type CellWriter,
-  compileCellWriter,
-  compileRowReader,
-  type RowReader,
-} from "../row-codec/row-makers.ts";
+import { type CellWriter, compileCellWriter } from "../row-codec/row-makers.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { textKeyOf } from "../row-codec/text-key.ts";
 import { owned } from "../row-codec/value-codec.ts";
 import { conformColumn } from "../table/conform.ts";
 import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
+import { COMPILED_FROM_ROWS, Projection } from "./projection.ts";
 import type { Column } from "./rows/column.ts";
-import { PREFETCHED_ROWS_MAX, type RowStore } from "./rows/row-store.ts";
+import type { RowStore } from "./rows/row-store.ts";
 
 type Row = Record<string, unknown>;
 
-/** Compiling costs as much as a few hundred rows, so it is skipped for bindings that read or write fewer. */
-const COMPILED_FROM_ROWS = 256;
+/** So many choices of columns are remembered for each row type and table. */
+const PROJECTIONS_MAX = 64;
 
 const bindingsOf = memoize((type: SomeRowType) => memoize((schema: Schema) => new CellBinding(type, schema)));
 
@@ -58,6 +54,8 @@ export class CellBinding {
   readonly missingField: Field | undefined;
   /** The columns of the row type that the table lacks; undefined if there are none. */
   readonly extraFields: readonly Field[] | undefined;
+  /** Makes rows with all columns of the row type. */
+  readonly all: Projection;
   readonly #names: readonly string[];
   readonly #numberOfName: ReadonlyMap<string, number>;
   /** For each column of the row type, its position in the table; -1 if the table lacks it. */
@@ -70,9 +68,7 @@ export class CellBinding {
   /** For each column of the row type, its field if it has a decimal. */
   readonly #decimals: readonly (Field | undefined)[];
   readonly #noCells: Cells;
-  readonly #blank: Row;
-  #reader: RowReader<Column> | undefined = undefined;
-  #rowsUntilCompiled = COMPILED_FROM_ROWS;
+  readonly #chosen: Projection[] = [];
   #writer: CellWriter<Cell> | undefined = undefined;
   #writesUntilCompiled = COMPILED_FROM_ROWS;
   /** Converts a key to its cell, if that is all that the key needs. */
@@ -103,7 +99,7 @@ export class CellBinding {
     this.#toPlainKey = !isPlainKey ? undefined : isText ? toTextKey : toCell;
     this.#decimals = names.map((name) => type.decimals.find((field) => field.name === name));
     this.#noCells = fields.map(() => undefined);
-    this.#blank = Object.fromEntries(names.map((name) => [name, null]));
+    this.all = this.#projectionOf([...names.keys()]);
   }
 
   /** The key as the table compares it. @throws KhonsuError `KHONSU_INVALID_BATCH` */
@@ -181,49 +177,40 @@ export class CellBinding {
   }
 
   /**
-   * A new object for the caller.
+   * Makes rows with these columns. Default: all.
    *
-   * @param found the id of an existing row, or its cells
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` for a null in a column that is not optional
+   * @throws KhonsuError `KHONSU_INVALID_OPTION` unless they are columns of the row type
    */
-  rowOf(rows: RowStore, found: number | CellRow): Row {
-    const reader = this.#reader;
-    if (typeof found !== "number" || reader === undefined) return this.#rowByLoop(rows, found);
-    rows.prefetch(found);
-    const chunk = rows.chunkOf(found);
-    return reader(chunk.columns, chunk.slotOf(found));
+  projection(columns: readonly string[] | undefined): Projection {
+    if (columns === undefined) return this.all;
+    // Programs pass a new array each time, but one of a few with the same names.
+    const chosen = this.#chosen;
+    for (let i = 0; i < chosen.length; i++) if (haveSameNames(chosen[i]!.names, columns)) return chosen[i]!;
+    return this.#choose(columns);
   }
 
-  /** Like `rowOf` of each. */
-  rowsOf(rows: RowStore, found: readonly (number | CellRow)[]): Row[] {
-    const result = new Array<Row>(found.length);
-    for (let i = 0; i < found.length; i++) {
-      const reader = this.#reader;
-      const row = found[i]!;
-      if (typeof row !== "number" || reader === undefined) {
-        result[i] = this.#rowByLoop(rows, row);
-        continue;
-      }
-      if (i % PREFETCHED_ROWS_MAX === 0) rows.prefetchFrom(found, i);
-      const chunk = rows.chunkOf(row);
-      result[i] = reader(chunk.columns, chunk.slotOf(row));
-    }
-    return result;
+  #choose(columns: readonly string[]): Projection {
+    const invalid = (why: string) =>
+      new KhonsuError("KHONSU_INVALID_OPTION", `${why}. The columns are ${this.#names.join(", ")}`);
+    if (!Array.isArray(columns) || columns.length === 0)
+      throw invalid("The option columns must be an array with at least one name");
+    const numbers = Array.from(columns, (name) => {
+      const number = this.#numberOfName.get(name);
+      if (number === undefined) throw invalid(`Cannot read the column ${JSON.stringify(String(name))}`);
+      return number;
+    });
+    if (this.#chosen.length === PROJECTIONS_MAX) this.#chosen.shift();
+    this.#chosen.push(this.#projectionOf(numbers));
+    return this.#chosen.at(-1)!;
   }
 
-  #rowByLoop(rows: RowStore, found: number | CellRow): Row {
-    if (this.#rowsUntilCompiled > 0 && --this.#rowsUntilCompiled === 0) {
-      const readers = this.#converters.map(({ read }) => read);
-      this.#reader = compileRowReader(this.#names, this.#positions, readers);
-    }
-    const row = { ...this.#blank };
-    for (let i = 0; i < this.#names.length; i++) {
-      const position = this.#positions[i]!;
-      if (position < 0) continue;
-      const cell = typeof found === "number" ? rows.cell(found, position) : found[position]!;
-      row[this.#names[i]!] = this.#converters[i]!.toValue(cell);
-    }
-    return row;
+  #projectionOf(numbers: readonly number[]): Projection {
+    const columns = numbers.map((i) => {
+      const { toValue, read } = this.#converters[i]!;
+      return { name: this.#names[i]!, position: this.#positions[i]!, toValue, read };
+    });
+    const keyPositions = this.#keyNumbers.map((i) => this.#positions[i]!);
+    return new Projection(columns, keyPositions);
   }
 
   /** Whether milliseconds certainly hold the row's key exactly (RW-15). */
@@ -282,6 +269,12 @@ export class CellBinding {
       throw columnMismatch(table, undefined, this.type.schema.fields[number]);
     return cell;
   }
+}
+
+function haveSameNames(known: readonly string[], given: readonly string[]): boolean {
+  if (known.length !== given?.length) return false;
+  for (let i = known.length - 1; i >= 0; i--) if (known[i] !== given[i]) return false;
+  return true;
 }
 
 function keyChanged(column: string): KhonsuError {

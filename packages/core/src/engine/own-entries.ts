@@ -1,29 +1,46 @@
-/** Finds a transaction's own changes in a range of an index: one by one if they are few, or else by entry. */
+/**
+ * Finds a transaction's own changes in a range of an index. Each change has two entries: that of the
+ * committed row which it hides, and its own. They are compared one by one if they are few, or else sorted.
+ */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { LargeMap } from "../isolation/large-map.ts";
-import type { IndexRange } from "../table/index-range.ts";
+import { type IndexRange, isInRange } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { BufferIndex, PendingRow } from "./row-buffer.ts";
 import type { Table } from "./table.ts";
-import { cellsOf, completeRow, entryOf, type TableReader } from "./table-reader.ts";
+import { completeRow, entryOf, type Found, type TableReader } from "./table-reader.ts";
 
-const SCANNED_ROWS_MAX = 8;
+type Entry = readonly SortValue[];
+
+interface Change {
+  readonly row: PendingRow;
+  readonly before: Entry | undefined;
+  readonly after: Entry | undefined;
+}
+
+type Side = "before" | "after";
+const SIDES: readonly Side[] = ["before", "after"];
+
+/** Sorting a change costs about as much as comparing it with this many ranges. */
+const COMPARISONS_PER_SORT = 16;
+const HASHED_ROWS_MIN = 9;
 
 export class OwnEntries implements BufferIndex {
   readonly #table: Table;
   readonly #index: number;
   #snapshot: number;
-  /** The entries of the committed rows that the changes hide, and those of the changes. */
-  readonly #before = new EntryList<PendingRow>();
-  readonly #after = new EntryList<PendingRow>();
-  /** What the two lists hold for each position of the buffer. */
-  readonly #listed: (readonly (SortValue[] | undefined)[] | undefined)[] = [];
+  /** By position in the buffer. */
+  readonly #changes: (Change | undefined)[] = [];
+  /** The positions whose rows have changed since. */
   #stale: number[];
+  /** Undefined until the changes have been compared so often that sorting them pays. */
+  #sorted: Record<Side, EntryList<PendingRow>> | undefined = undefined;
+  #comparisons = 0;
   /**
    * At least the keys that the changes have in a unique index, except at the positions `unhashed`. An insert
-   * searches for its own key, and then needs neither list.
+   * searches for its own key, and then needs no entries.
    */
   #hash: { readonly keys: LargeMap<KeyValue, object>; readonly unhashed: number[] } | undefined = undefined;
 
@@ -42,37 +59,35 @@ export class OwnEntries implements BufferIndex {
     isReverse: boolean,
     limit: number,
   ): CellRow[] {
-    const { rows } = reader.buffer!;
     const found: CellRow[] = [];
-    if (rows.length > SCANNED_ROWS_MAX) {
-      const entries = OwnEntries.#of(reader, index);
-      const key = reader.table.indexes[index]!.exactKeyOf(range);
-      if (key !== null && !entries.#mayHave(reader, key)) return found;
-      entries.#updateLists(reader);
-      entries.#after.scan(range, isReverse, (row) => found.push(completeRow(reader, row)) < limit);
-      return found;
-    }
-    const { layout } = reader.table.indexes[index]!;
-    for (const row of rows) {
-      const cells = row.cells && completeRow(reader, row);
-      if (cells !== undefined && layout.isInRange(range, cells)) found.push(cells);
-    }
+    const entries = OwnEntries.#of(reader, index);
+    const isMany = reader.buffer!.rows.length >= HASHED_ROWS_MIN;
+    const key = isMany ? reader.table.indexes[index]!.exactKeyOf(range) : null;
+    if (key !== null && !entries.#mayHave(reader, key)) return found;
+    const sorted = entries.#update(reader);
+    if (sorted !== undefined)
+      sorted.after.scan(range, isReverse, (row) => found.push(completeRow(reader, row)) < limit);
+    else
+      for (const change of entries.#changes)
+        if (change?.after !== undefined && isInRange(change.after, range))
+          found.push(completeRow(reader, change.row));
     return found;
+  }
+
+  /** Whether a committed row in a range is hidden by a buffered one. */
+  static hideAny(reader: TableReader, index: number, range: IndexRange): boolean {
+    const entries = OwnEntries.#of(reader, index);
+    const sorted = entries.#update(reader);
+    return sorted === undefined
+      ? entries.#count("before", range) > 0
+      : !sorted.before.scan(range, false, () => false);
   }
 
   /** By how much the buffered rows change the number of rows in a range. */
   static countChange(reader: TableReader, index: number, range: IndexRange): number {
-    const { table, snapshot, buffer } = reader;
-    if (buffer!.rows.length > SCANNED_ROWS_MAX) {
-      const entries = OwnEntries.#of(reader, index);
-      entries.#updateLists(reader);
-      return entries.#after.count(range) - entries.#before.count(range);
-    }
-    const hidden = buffer!.rows.filter(({ key }) => {
-      const found = key === null ? undefined : table.rowAt(key, snapshot);
-      return found !== undefined && table.indexes[index]!.layout.isInRange(range, cellsOf(table, found));
-    });
-    return OwnEntries.select(reader, index, range, false, Number.POSITIVE_INFINITY).length - hidden.length;
+    const entries = OwnEntries.#of(reader, index);
+    entries.#update(reader);
+    return entries.#count("after", range) - entries.#count("before", range);
   }
 
   static #of(reader: TableReader, index: number): OwnEntries {
@@ -117,23 +132,66 @@ export class OwnEntries implements BufferIndex {
     return keys.has(key);
   }
 
-  #updateLists(reader: TableReader): void {
-    for (const position of this.#stale) this.#list(reader, position, reader.buffer!.rows[position]);
-    this.#stale = [];
+  #count(side: Side, range: IndexRange): number {
+    if (this.#sorted !== undefined) return this.#sorted[side].count(range);
+    let count = 0;
+    for (const change of this.#changes) {
+      const entry = side === "before" ? change?.before : change?.after;
+      if (entry !== undefined && isInRange(entry, range)) count++;
+    }
+    return count;
   }
 
-  #list(reader: TableReader, position: number, row: PendingRow | undefined): void {
-    const { table, snapshot } = reader;
-    const old = row === undefined || row.key === null ? undefined : table.rowAt(row.key, snapshot);
-    // The position tells rows without a key apart.
-    const entries = [old, row?.cells && completeRow(reader, row)].map((found) =>
-      found === undefined ? undefined : [...entryOf(table, this.#index, found), position],
-    );
-    for (const [side, list] of [this.#before, this.#after].entries()) {
-      const [listed, entry] = [this.#listed[position]?.[side], entries[side]];
-      if (listed !== undefined) list.remove(listed);
-      if (entry !== undefined) list.add(entry, row!);
+  /** Brings the entries up to date before a search. Returns their lists, if they are sorted. */
+  #update(reader: TableReader): Record<Side, EntryList<PendingRow>> | undefined {
+    const { rows } = reader.buffer!;
+    for (const position of this.#stale) {
+      const row = rows[position];
+      this.#unlist(position);
+      this.#changes[position] = row && this.#changeOf(reader, row);
+      this.#list(position);
     }
-    this.#listed[position] = entries;
+    this.#stale.length = 0;
+    this.#comparisons += this.#changes.length;
+    if (this.#sorted === undefined && this.#comparisons > COMPARISONS_PER_SORT * this.#changes.length) {
+      this.#sorted = { before: new EntryList(), after: new EntryList() };
+      for (const position of this.#changes.keys()) this.#list(position);
+    }
+    return this.#sorted;
   }
+
+  #changeOf(reader: TableReader, row: PendingRow): Change {
+    const { table } = reader;
+    const { layout } = table.indexes[this.#index]!;
+    const old = committedRow(reader, row);
+    const before = old === undefined ? undefined : entryOf(table, this.#index, old);
+    if (row.cells === undefined) return { row, before, after: undefined };
+    return {
+      row,
+      before,
+      after: before === undefined ? layout.entryOf(row.cells) : layout.entryAfter(before, row.cells),
+    };
+  }
+
+  /** The position at the end of an entry tells rows without a key apart. */
+  #list(position: number): void {
+    const change = this.#changes[position];
+    if (this.#sorted === undefined || change === undefined) return;
+    for (const side of SIDES)
+      if (change[side]) this.#sorted[side].add([...change[side], position], change.row);
+  }
+
+  #unlist(position: number): void {
+    const change = this.#changes[position];
+    if (this.#sorted === undefined || change === undefined) return;
+    for (const side of SIDES) if (change[side]) this.#sorted[side].remove([...change[side], position]);
+  }
+}
+
+/** The row that a change hides. Most changes have found it already. */
+function committedRow({ table, snapshot, buffer }: TableReader, row: PendingRow): Found | undefined {
+  const { key, seenRowId } = row;
+  const isKnown = seenRowId >= 0 && table === buffer!.table && table.timestamp <= snapshot;
+  if (isKnown && table.rows.has(seenRowId)) return seenRowId;
+  return key === null ? undefined : table.rowAt(key, snapshot);
 }

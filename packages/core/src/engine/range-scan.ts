@@ -9,6 +9,7 @@ import { comparePrefixes } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
+import type { RowBuffer } from "./row-buffer.ts";
 import { entryOf, type Found, keyOf, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo/undo-record.ts";
 
@@ -26,12 +27,16 @@ export function selectRows(
 ): Found[] {
   const { table, snapshot, buffer } = reader;
   if (query.limit === 0) return [];
-  const isChanged = table.log.lastChange > snapshot || buffer !== undefined;
+  const isOutdated = table.log.lastChange > snapshot;
+  const isChanged = isOutdated || buffer !== undefined;
   let found: Found[];
-  if (key === null) found = scanIndex(reader, table.indexes[index]!, query, isChanged);
-  else {
+  if (key === null) {
+    // Looking up each row among the transaction's own costs more than reading it.
+    const hiding = buffer !== undefined && OwnEntries.hideAny(reader, index, query) ? buffer : undefined;
+    found = scanIndex(reader, table.indexes[index]!, query, hiding, isOutdated || hiding !== undefined);
+  } else {
     const rowId = table.indexes[index]!.find(key);
-    found = rowId >= 0 && (!isChanged || isVisible(reader, rowId)) ? [rowId] : [];
+    found = rowId >= 0 && (!isChanged || isVisible(reader, buffer, rowId)) ? [rowId] : [];
   }
   return isChanged ? withChangedRows(reader, index, query, found) : found;
 }
@@ -39,7 +44,14 @@ export function selectRows(
 /** After this many hidden entries in a row, a scan looks for a way to skip more. */
 const HIDDEN_RUN_MIN = 16;
 
-function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isChanged: boolean): Found[] {
+/** @param hiding the buffer, if it may hide rows of the range */
+function scanIndex(
+  reader: TableReader,
+  index: RowIndex,
+  query: IndexQuery,
+  hiding: RowBuffer | undefined,
+  isChanged: boolean,
+): Found[] {
   const { limit, isReverse } = query;
   const found: Found[] = [];
   let range: IndexRange = query;
@@ -47,7 +59,7 @@ function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isCh
   let firstHidden = -1;
   let lastHidden = -1;
   const visit = (rowId: number): boolean => {
-    if (!isChanged || isVisible(reader, rowId)) {
+    if (!isChanged || isVisible(reader, hiding, rowId)) {
       hidden = 0;
       return found.push(rowId) < limit;
     }
@@ -74,7 +86,7 @@ function scanIndex(reader: TableReader, index: RowIndex, query: IndexQuery, isCh
   }
 }
 
-function isVisible({ table, snapshot, buffer }: TableReader, rowId: number): boolean {
+function isVisible({ table, snapshot }: TableReader, buffer: RowBuffer | undefined, rowId: number): boolean {
   if (buffer === undefined && !table.log.mayHaveChanged(rowId, snapshot)) return true;
   const key = table.primary.keyAt(rowId);
   // A row without a key never changes.

@@ -23,11 +23,14 @@ import type {
   Page,
   PageOptions,
   RangeOptions,
+  ReadOptions,
   RowChanges,
   RowTableContext,
+  Selected,
 } from "../transaction/table-api.ts";
 import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
+import { columnsIn } from "./range-query.ts";
 import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
@@ -41,7 +44,10 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const first = tx.table("orders", Order).by("byCustomer").get(42);
    * ```
    */
-  get<T = never>(value: V["value"] | IfUnknown<T>): R | undefined;
+  get<T = never, C extends keyof R = never>(
+    value: V["value"] | IfUnknown<T>,
+    options?: ReadOptions<C>,
+  ): Selected<R, NoInfer<C>> | undefined;
   /**
    * Returns rows in index order.
    *
@@ -51,7 +57,9 @@ export interface TableIndex<R extends object, V extends IndexValues = Unchecked>
    * const { rows, cursor } = byCustomer.page({ prefix: [42], limit: 20 });
    * ```
    */
-  page<T = never>(options?: PageOptions<BoundOf<V, T>>): Page<R>;
+  page<T = never, C extends keyof R = never>(
+    options?: PageOptions<BoundOf<V, T>, C>,
+  ): Page<Selected<R, NoInfer<C>>>;
   /**
    * Counts the rows in a range of the index. Default: all rows.
    *
@@ -111,16 +119,20 @@ export class KeyedTable<
    * @example
    * ```ts
    * const order = tx.table("orders", Order).get(7);
+   * const total = tx.table("orders", Order).get(7, { columns: ["total"] })?.total;
    * ```
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if the key columns cannot hold the key;
    * `KHONSU_SCHEMA_MISMATCH` if the table lacks a required column or has it with an incompatible type.
    */
-  get(key: Key): R | undefined {
+  get<C extends keyof R = never>(key: Key, options?: ReadOptions<C>): Selected<R, NoInfer<C>> | undefined {
     this.#state.checkUsable(this.#scope);
     const open = this.#opened();
     const binding = this.#bind(open);
+    const projection = options === undefined ? binding.all : binding.projection(columnsIn(options));
+    const { rows } = open.table;
+    rows.prefetcher = projection.prefetcher;
     const found = open.find(binding.keyOf(key));
-    return found === undefined ? undefined : (binding.rowOf(open.table.rows, found) as R);
+    return found === undefined ? undefined : (projection.rowOf(rows, found) as Selected<R, C>);
   }
 
   /**
@@ -249,8 +261,10 @@ export class KeyedTable<
    * ```
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`; as `get`.
    */
-  page<T = never>(options: PageOptions<BoundOf<X["key"], T>> = {}): Page<R> {
-    return pageOf(this.#ranges(), this.#type, "", options) as Page<R>;
+  page<T = never, C extends keyof R = never>(
+    options: PageOptions<BoundOf<X["key"], T>, C> = {},
+  ): Page<Selected<R, NoInfer<C>>> {
+    return pageOf(this.#ranges(), this.#type, "", options) as Page<Selected<R, C>>;
   }
 
   /**
@@ -287,8 +301,8 @@ export class KeyedTable<
    */
   by<N extends I>(index: N): TableIndex<R, X["indexes"][N]> {
     return {
-      get: (value) => firstOf(this.#ranges(), this.#type, index, value) as R | undefined,
-      page: (options = {}) => pageOf(this.#ranges(), this.#type, index, options) as Page<R>,
+      get: (value, options) => firstOf(this.#ranges(), this.#type, index, value, options) as never,
+      page: (options = {}) => pageOf(this.#ranges(), this.#type, index, options) as never,
       count: (range = {}) => countOf(this.#ranges(), this.#type, index, range),
       delete: (range) => this.#deleteRange(index, range),
     };

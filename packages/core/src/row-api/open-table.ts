@@ -222,6 +222,8 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     const { table, buffer } = this;
     const { isReadCommitted } = this.state.active;
     for (let i = 0; i < found.length; i++) {
+      // The transaction's own rows are never given by their ids.
+      if (!isReadCommitted && typeof found[i] === "number") continue;
       const key = keyOf(table, found[i]!);
       const own = key === null ? undefined : buffer?.find(key);
       if (own !== undefined) own.isReadBack = true;

@@ -12,7 +12,7 @@ import { unknownIndex } from "../table/index-errors.ts";
 import { type Bound, compareBounds, FIRST, firstWith, type IndexQuery, LAST } from "../table/index-range.ts";
 import { plainSortReader, type SortValue } from "../table/sort-value.ts";
 import { checkCount } from "../transaction/options.ts";
-import type { PageOptions, RangeOptions } from "../transaction/table-api.ts";
+import type { PageOptions, RangeOptions, ReadOptions } from "../transaction/table-api.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { isDate } from "../value-kinds.ts";
 import type { TableMetadata } from "./table-metadata.ts";
@@ -20,13 +20,23 @@ import type { TableMetadata } from "./table-metadata.ts";
 type AnyRowType = SomeRowType<object>;
 
 const RANGE_OPTIONS = ["prefix", "from", "to"];
-const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after", "until"];
+const READ_OPTIONS = ["columns"];
+const PAGE_OPTIONS = [...RANGE_OPTIONS, "reverse", "limit", "after", "until", ...READ_OPTIONS];
+
+export type AnyPageOptions = PageOptions<readonly unknown[], PropertyKey>;
+
+/** The columns that `get` is asked for. A number is no option: `keys.map(index.get)` passes the position. */
+export function columnsIn(options: ReadOptions<PropertyKey> | undefined): readonly string[] | undefined {
+  if (typeof options !== "object" || options === null) return undefined;
+  refuseUnknownOptions("get", options, READ_OPTIONS);
+  return options.columns as readonly string[] | undefined;
+}
 
 export function checkRangeOptions(method: string, range: RangeOptions): void {
   refuseUnknownOptions(method, range, RANGE_OPTIONS);
 }
 
-export function checkPageOptions(options: PageOptions): void {
+export function checkPageOptions(options: AnyPageOptions): void {
   refuseUnknownOptions("page", options, PAGE_OPTIONS);
   const { limit = Number.POSITIVE_INFINITY } = options;
   if (limit !== Number.POSITIVE_INFINITY) checkCount("limit", limit);
@@ -101,7 +111,7 @@ export class QueryBuilder {
     return firstWith(this.#index, this.#valuesOf(given, "get"));
   }
 
-  range(options: PageOptions): IndexQuery {
+  range(options: AnyPageOptions): IndexQuery {
     const { prefix, from, to, after, until, reverse = false, limit = Number.POSITIVE_INFINITY } = options;
     let low = FIRST;
     let high = LAST;

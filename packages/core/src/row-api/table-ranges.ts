@@ -6,8 +6,15 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { batchOfFound, cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { encodeCursor } from "../table/cursor.ts";
-import type { Page, PageOptions, RangeOptions } from "../transaction/table-api.ts";
-import { checkPageOptions, checkRangeOptions, type QueryBuilder, queryBuilder } from "./range-query.ts";
+import type { Page, RangeOptions, ReadOptions } from "../transaction/table-api.ts";
+import {
+  type AnyPageOptions,
+  checkPageOptions,
+  checkRangeOptions,
+  columnsIn,
+  type QueryBuilder,
+  queryBuilder,
+} from "./range-query.ts";
 import type { TableAccess } from "./table-access.ts";
 
 /** @param index "" for the primary key */
@@ -15,14 +22,16 @@ export function pageOf(
   open: TableAccess,
   type: SomeRowType,
   index: string,
-  options: PageOptions,
+  options: AnyPageOptions,
 ): Page<object> {
   checkPageOptions(options);
   const query = builderOf(open, type, index)?.range(options);
   if (query === undefined) return { rows: [], cursor: undefined };
   const number = open.table.indexNumber(index);
   const found = open.select(number, query);
-  const rows = rowsOf(open, type, found);
+  const projection = bindTable(type, open.table).projection(options.columns as readonly string[] | undefined);
+  if (type.mayRoundKeys) checkExactKeys(open, type, found);
+  const rows = projection.rowsOf(open.table.rows, found);
   const last = found.length === query.limit ? found.at(-1) : undefined;
   const cursor = last === undefined ? undefined : encodeCursor(index, entryOf(open.table, number, last));
   return { rows, cursor: query.limit === 0 ? options.after : cursor };
@@ -33,14 +42,16 @@ export function firstOf(
   type: SomeRowType,
   index: string,
   value: unknown,
+  options: ReadOptions<PropertyKey> | undefined,
 ): object | undefined {
+  const columns = columnsIn(options);
   const query = builderOf(open, type, index)?.first(Array.isArray(value) ? value : [value]);
   if (query === undefined) return undefined;
   const { table } = open;
   const found = open.select(table.indexNumber(index), query);
-  const binding = bindTable(type, table);
+  const projection = bindTable(type, table).projection(columns);
   if (type.mayRoundKeys) checkExactKeys(open, type, found);
-  return found.length === 0 ? undefined : binding.rowOf(table.rows, found[0]!);
+  return found.length === 0 ? undefined : projection.rowOf(table.rows, found[0]!);
 }
 
 export function countOf(open: TableAccess, type: SomeRowType, index: string, range: RangeOptions): number {
@@ -90,12 +101,6 @@ export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, foun
 function builderOf(open: TableAccess, type: SomeRowType, index: string): QueryBuilder | undefined {
   open.noteRead();
   return open.exists ? queryBuilder(type, open.table, index, open.table.name) : undefined;
-}
-
-function rowsOf(open: TableAccess, type: SomeRowType, found: readonly Found[]): object[] {
-  const binding = bindTable(type, open.table);
-  if (type.mayRoundKeys) checkExactKeys(open, type, found);
-  return binding.rowsOf(open.table.rows, found);
 }
 
 /** RW-15. The row type reports a key that JavaScript cannot hold when it reads the row from a batch. */

@@ -49,7 +49,7 @@ export function wholeTable(
     return run((table) => method(table, copy));
   };
   return {
-    get: (key) => run((table) => table.get(key)),
+    get: (key, read) => run((table) => table.get(key, read)),
     rows: () => run((table) => table.rows()),
     insert: (row) => runWith(row, (table, copy) => table.insert(copy)),
     upsert: (row) => void runWith(row, (table, copy) => table.upsert(copy)),
@@ -59,7 +59,7 @@ export function wholeTable(
     count: (range) => run((table) => table.count(range)),
     deleteRange: (range) => run((table) => table.deleteRange(range)),
     by: (index) => ({
-      get: (value) => run((table) => table.by(index).get(value)),
+      get: (value, read) => run((table) => table.by(index).get(value, read)),
       page: (page) => run((table) => table.by(index).page(page)),
       count: (range) => run((table) => table.by(index).count(range)),
       delete: (range) => run((table) => table.by(index).delete(range)),

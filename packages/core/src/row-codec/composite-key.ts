@@ -3,7 +3,7 @@
  * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
-import { TextKey, useTextKey } from "./text-key.ts";
+import { hashOfBytes, TextKey, useTextKey } from "./text-key.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -55,13 +55,24 @@ const joinedKeys = Array.from({ length: 1 << JOINED_BITS }, () => new TextKey())
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
   const key = joinedKeys[quickHashOf(parts) >>> (32 - JOINED_BITS)]!;
   if (!hasParts(key, parts)) {
-    let end = 0;
-    for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
+    const end = writeShortKey(parts);
     if (end < 0) return joinAsText(parts);
     key.loadJoined(parts, shortKey, end);
   }
   useTextKey(key);
   return key.text;
+}
+
+/** The hash of `joinKey`, without making the key. Undefined if it is null or long. */
+export function hashOfJoined(parts: readonly (KeyValue | null)[]): number | undefined {
+  const end = writeShortKey(parts);
+  return end < 0 ? undefined : hashOfBytes(shortKey, 0, end);
+}
+
+function writeShortKey(parts: readonly (KeyValue | null)[]): number {
+  let end = 0;
+  for (let i = 0; i < parts.length && end >= 0; i++) end = writeShortPart(parts[i]!, end);
+  return end;
 }
 
 function joinAsText(parts: readonly (KeyValue | null)[]): string | null {
@@ -87,22 +98,37 @@ function hasParts({ parts: known }: TextKey, parts: readonly (KeyValue | null)[]
 }
 
 /** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */
-const shortKey = new Uint8Array(64);
+const SHORT_KEY_BYTES = 64;
+const shortKey = new Uint8Array(SHORT_KEY_BYTES);
 const { charCodeAt } = String.prototype;
-const [ZERO, COLON] = [48, 58];
+const ZERO = 48;
+const COLON = 58;
 
 /** Returns the end of the part in `shortKey`, or -1 if it does not fit. */
 function writeShortPart(part: KeyValue | null, start: number): number {
-  if (part === null) return -1;
-  const isDigits = typeof part === "number" && part >= 0 && (part | 0) === part;
-  const text = isDigits ? "" : typeof part === "string" ? part : String(part);
-  const length = isDigits ? digitsOf(part | 0) : text.length;
+  if (typeof part === "number" && part >= 0 && part < 1e9 && (part | 0) === part)
+    return writeShortNumber(part | 0, start);
+  return part === null ? -1 : writeShortText(typeof part === "string" ? part : String(part), start);
+}
+
+/** @param number of at most nine digits */
+function writeShortNumber(number: number, start: number): number {
+  const length = digitsOf(number);
+  const end = start + 2 + length;
+  if (end > SHORT_KEY_BYTES) return -1;
+  shortKey[start] = ZERO + length;
+  shortKey[start + 1] = COLON;
+  writeDigits(number, start + 2, end);
+  return end;
+}
+
+function writeShortText(text: string, start: number): number {
+  const { length } = text;
   const at = start + (length < 10 ? 2 : 3);
-  if (at + length > shortKey.length) return -1;
+  if (at + length > SHORT_KEY_BYTES) return -1;
   writeDigits(length, start, at - 1);
   shortKey[at - 1] = COLON;
-  if (isDigits) writeDigits(part | 0, at, at + length);
-  for (let i = 0; !isDigits && i < length; i++) {
+  for (let i = 0; i < length; i++) {
     const code = charCodeAt.call(text, i);
     if (code > 255) return -1;
     shortKey[at + i] = code;
@@ -112,13 +138,16 @@ function writeShortPart(part: KeyValue | null, start: number): number {
 
 function digitsOf(number: number): number {
   let digits = 1;
-  for (let rest = number; rest >= 10; rest = (rest / 10) | 0) digits++;
+  for (let limit = 10; number >= limit && digits < 9; limit = Math.imul(limit, 10)) digits++;
   return digits;
 }
 
 function writeDigits(number: number, from: number, to: number): void {
-  for (let at = to - 1, rest = number; at >= from; at--, rest = (rest / 10) | 0)
-    shortKey[at] = ZERO + (rest % 10);
+  for (let at = to - 1, rest = number; at >= from; at--) {
+    const tens = (rest / 10) | 0;
+    shortKey[at] = ZERO + rest - 10 * tens;
+    rest = tens;
+  }
 }
 
 /** The parts of a joined key, as text. */

@@ -77,12 +77,12 @@ export function compileRowReader<C>(
   return compile(names, readers, (each) => `(columns, index) => new Row(${each(valueAt)})`);
 }
 
-/** Calls a method of the first `count` columns, each from its own call site, and combines the results. */
+/** Calls a method of some columns, each from its own call site, and combines the results. */
 export function compileCallOfEach<C>(
-  count: number,
+  positions: readonly number[],
   method: keyof C & string,
 ): ((columns: readonly C[], index: number) => number) | undefined {
-  const calls = Array.from({ length: count }, (_, i) => `columns[${i}].${method}(index)`);
+  const calls = positions.map((position) => `columns[${position}].${method}(index)`);
   return evaluate(`return (columns, index) => ${calls.join(" | ")};`);
 }
 

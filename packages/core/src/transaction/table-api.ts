@@ -26,7 +26,18 @@ export interface RangeOptions<B extends readonly unknown[] = Unchecked> {
   readonly to?: B | undefined;
 }
 
-export interface PageOptions<B extends readonly unknown[] = Unchecked> extends RangeOptions<B> {
+/** The options of `get`. */
+export interface ReadOptions<C extends PropertyKey = never> {
+  /** The columns of the result. Fewer are faster to read, but conflict like the whole row. Default: all. */
+  readonly columns?: readonly C[] | undefined;
+}
+
+/** A row with the columns that a read has chosen, or with all if it has chosen none. */
+export type Selected<R, C extends keyof R> = [C] extends [never] ? R : Pick<R, C>;
+
+export interface PageOptions<B extends readonly unknown[] = Unchecked, C extends PropertyKey = never>
+  extends RangeOptions<B>,
+    ReadOptions<C> {
   /** Returns the rows in descending order. Default: false. */
   readonly reverse?: boolean | undefined;
   /** The maximum number of rows. Default: no limit. */
@@ -46,8 +57,13 @@ export interface Page<R> {
 /** The rows of a table in the order of one index. */
 export interface IndexContext<R extends object, V extends IndexValues = Unchecked> {
   /** Returns the first row with this value. For an index on several columns, pass an array of values. */
-  get<T = never>(value: V["value"] | IfUnknown<T>): MaybePromise<R | undefined>;
-  page<T = never>(options?: PageOptions<BoundOf<V, T>>): MaybePromise<Page<R>>;
+  get<T = never, C extends keyof R = never>(
+    value: V["value"] | IfUnknown<T>,
+    options?: ReadOptions<C>,
+  ): MaybePromise<Selected<R, NoInfer<C>> | undefined>;
+  page<T = never, C extends keyof R = never>(
+    options?: PageOptions<BoundOf<V, T>, C>,
+  ): MaybePromise<Page<Selected<R, NoInfer<C>>>>;
   count<T = never>(range?: RangeOptions<BoundOf<V, T>>): MaybePromise<number>;
   /** Deletes the rows in the range, and returns how many were deleted. */
   delete<T = never>(range: RangeOptions<BoundOf<V, T>>): MaybePromise<number>;
@@ -65,7 +81,10 @@ export interface RowTableContext<
   X extends TableValues = Unchecked,
 > {
   /** Returns the row with this key, or undefined if it does not exist. */
-  get(key: Key): MaybePromise<R | undefined>;
+  get<C extends keyof R = never>(
+    key: Key,
+    options?: ReadOptions<C>,
+  ): MaybePromise<Selected<R, NoInfer<C>> | undefined>;
   /** Returns all rows as of the call. */
   rows(): MaybePromise<Iterable<R>>;
   /** Adds the row. Fails with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists. */
@@ -77,7 +96,9 @@ export interface RowTableContext<
   /** Deletes the row with this key, if it exists. */
   delete(key: Key): MaybePromise<void>;
   /** Returns rows in primary key order. */
-  page<T = never>(options?: PageOptions<BoundOf<X["key"], T>>): MaybePromise<Page<R>>;
+  page<T = never, C extends keyof R = never>(
+    options?: PageOptions<BoundOf<X["key"], T>, C>,
+  ): MaybePromise<Page<Selected<R, NoInfer<C>>>>;
   /** Counts the rows in a key range. Default: all rows. */
   count<T = never>(range?: RangeOptions<BoundOf<X["key"], T>>): MaybePromise<number>;
   /** Deletes the rows in a key range, and returns how many were deleted. */

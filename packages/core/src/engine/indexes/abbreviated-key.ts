@@ -3,7 +3,8 @@
  * smaller entry, but equal numbers decide nothing (TB-10).
  *
  * An entry has two prefixes, for the beginning of its values. Its abbreviated key is their distance from the
- * prefixes of a nearby entry, rounded to 32 bits.
+ * prefixes of a nearby entry, rounded to 32 bits. If the entries begin with several integers, such as the
+ * numbers of a shop, a till and a sale, the first prefix holds as many of these as fit.
  */
 import type { SortValue } from "../../table/sort-value.ts";
 
@@ -23,6 +24,42 @@ export function setPrefixes(target: Prefixes, values: readonly SortValue[], isAf
   if (first !== undefined && !isWholePrefix(first))
     target.second = typeof first === "string" ? prefixOf(first, 1) : 0;
   else target.second = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
+}
+
+/** A packed integer has six bits for its length, and then its digits after the leading one. */
+const LENGTH_BITS = 6;
+const PACKED_BITS = 52;
+const PACKED_MAX = 2 ** (PACKED_BITS - LENGTH_BITS + 1);
+const POWERS = Float64Array.from({ length: PACKED_BITS + 1 }, (_, i) => 2 ** i);
+
+/**
+ * Like `setPrefixes`, for entries that begin with `count` integers. The second prefix is that of the first
+ * value which is not packed. In its place, the first prefix has only zeros if it sorts before all values that
+ * would fit, and else only ones.
+ */
+export function setPackedPrefixes(
+  target: Prefixes,
+  values: readonly SortValue[],
+  isAfter: boolean,
+  count: number,
+): void {
+  let packed = 0;
+  let free = PACKED_BITS;
+  let part = 0;
+  for (const end = Math.min(count, values.length); part < end; part++) {
+    const value = values[part];
+    if (typeof value !== "number" || !(value >= 0 && value < PACKED_MAX)) break;
+    const length = value < 2 ** 31 ? 32 - Math.clz32(value) : 63 - Math.clz32(value / 2 ** 31);
+    const digits = Math.max(0, length - 1);
+    if (LENGTH_BITS + digits > free) break;
+    free -= LENGTH_BITS + digits;
+    // The leading one of the value adds to the length, so no code is zero.
+    packed += (value === 0 ? 1 : length * POWERS[digits]! + value) * POWERS[free]!;
+  }
+  const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+  const second = part < values.length ? prefixOf(values[part]!, 0) : beyond;
+  target.first = part === count || second < 0 ? packed : packed + POWERS[free]! - 1;
+  target.second = second;
 }
 
 /** A number that never decreases if the value increases. @param piece which bytes of a text */

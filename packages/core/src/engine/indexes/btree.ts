@@ -7,7 +7,7 @@
  */
 import type { Bound, IndexRange } from "../../table/index-range.ts";
 import type { SortValue } from "../../table/sort-value.ts";
-import { isWholePrefix, type Prefixes, setPrefixes } from "./abbreviated-key.ts";
+import { isWholePrefix, type Prefixes, setPackedPrefixes, setPrefixes } from "./abbreviated-key.ts";
 import type { IndexArray } from "./array-copies.ts";
 import { NODE_BITS, TreeNodes } from "./tree-nodes.ts";
 
@@ -15,6 +15,8 @@ import { NODE_BITS, TreeNodes } from "./tree-nodes.ts";
 export interface SortedRows {
   /** The number of values in an entry. */
   readonly parts: number;
+  /** How many integers at the beginning of an entry share its first prefix. Default: none. */
+  readonly packedParts?: number;
   valueAt(rowId: number, part: number): SortValue;
   /** Compares the entry of a row with the values, as far as these go. */
   compare(rowId: number, values: readonly SortValue[]): number;
@@ -46,6 +48,7 @@ export class BTree {
    * because storing a new array in an old object is slow.
    */
   readonly #probe: Prefixes = { first: 0.5, second: 0.5 };
+  readonly #packedParts: number;
   #isAfter = false;
   #rowId = -1;
   /** The abbreviated key of the probe in `#leaf`. */
@@ -53,18 +56,27 @@ export class BTree {
 
   private constructor(rows: SortedRows, leaves: TreeNodes, inner: TreeNodes) {
     this.#rows = rows;
+    this.#packedParts = rows.packedParts ?? 0;
     this.#leaves = leaves;
     this.#inner = inner;
   }
 
-  /** @param rowIds in index order */
-  static *build(rows: SortedRows, rowIds: Int32Array, hasKeys: boolean): Generator<void, BTree, void> {
+  /**
+   * @param rowIds in index order
+   * @param prefixes the two of each of these rows, if they are known
+   */
+  static *build(
+    rows: SortedRows,
+    rowIds: Int32Array,
+    hasKeys: boolean,
+    prefixes?: Float64Array,
+  ): Generator<void, BTree, void> {
     const leafCount = Math.max(1, Math.ceil(rowIds.length / FILLED));
     const leaves = new TreeNodes(leafCount, hasKeys ? "leaves" : "plain leaves");
     const tree = new BTree(rows, leaves, new TreeNodes(nodesAbove(leafCount), "inner"));
     leaves.allocate();
     for (let from = 0; from < rowIds.length; from += ROWS_PER_STEP) {
-      tree.#fillLeaves(rowIds, from, Math.min(rowIds.length, from + ROWS_PER_STEP));
+      tree.#fillLeaves(rowIds, from, Math.min(rowIds.length, from + ROWS_PER_STEP), prefixes);
       if (from + ROWS_PER_STEP <= rowIds.length) yield;
     }
     for (let count = leaves.count; count > 1; count = Math.ceil(count / FILLED)) {
@@ -79,9 +91,12 @@ export class BTree {
     return tree;
   }
 
-  #fillLeaves(rowIds: Int32Array, from: number, to: number): void {
+  #fillLeaves(rowIds: Int32Array, from: number, to: number, prefixes: Float64Array | undefined): void {
     for (let i = from; i < to; i++) {
-      if (this.#leaves.hasKeys) this.#aimAtRow(rowIds[i]!);
+      if (prefixes !== undefined) {
+        this.#probe.first = prefixes[2 * i]!;
+        this.#probe.second = prefixes[2 * i + 1]!;
+      } else if (this.#leaves.hasKeys) this.#aimAtRow(rowIds[i]!);
       this.#leaves.push(Math.floor(i / FILLED), this.#probe, rowIds[i]!, 1);
     }
   }
@@ -182,12 +197,19 @@ export class BTree {
   /** In index order each value is a cache miss, so only those of the prefixes are read. */
   #aimAtRow(rowId: number): void {
     const rows = this.#rows;
+    if (this.#packedParts > 0) {
+      const values = new Array<SortValue>(this.#packedParts + 1);
+      for (let part = 0; part < values.length; part++) values[part] = rows.valueAt(rowId, part);
+      this.#aim(values, true, -1);
+      return;
+    }
     const first = rows.valueAt(rowId, 0);
     this.#aim(rows.parts > 1 && isWholePrefix(first) ? [first, rows.valueAt(rowId, 1)] : [first], true, -1);
   }
 
   #aim(values: readonly SortValue[], isAfter: boolean, rowId: number): void {
-    setPrefixes(this.#probe, values, isAfter);
+    if (this.#packedParts > 0) setPackedPrefixes(this.#probe, values, isAfter, this.#packedParts);
+    else setPrefixes(this.#probe, values, isAfter);
     this.#isAfter = isAfter;
     this.#rowId = rowId;
   }

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { comparePrefixes, type SortValue } from "../../table/sort-value.ts";
 import { finish } from "../../table/steps.ts";
 import { sortedRowIds } from "./build-index.ts";
+import { sortedByPrefixes } from "./sort-by-prefixes.ts";
 
 const KINDS: Record<string, SortValue[]> = {
   text: ["", "\0", "a", "abcdef", "abcdef\0", "abcdefg", "abcdefghijklm", "abcdefghijkln", "\xff", null],
@@ -33,6 +34,22 @@ test.each(Object.entries(KINDS))(
     expect([...finish(sortedRowIds(Int32Array.from(rows.keys()), 3, valueAt))]).toEqual(expected);
   },
 );
+
+test.each(Object.entries(KINDS))("TB-10: packed integers sort before a column of %s", (_, values) => {
+  const integers = [0, 1, 2, -3, 2 ** 31, 2 ** 46, 2 ** 50, 2n ** 60n, null];
+  const pick = (among: SortValue[], seed: number) =>
+    among[(Math.imul(seed, 0x9e3779b1) >>> 8) % among.length]!;
+  const rows = Array.from({ length: 40_000 }, (_, id) => [
+    id < 20_000 ? 1 : pick(integers, id),
+    id < 20_000 ? 1 : pick(integers, id * 7),
+    pick(values, id * id),
+    -id,
+  ]);
+  const valueAt = (row: number, part: number) => rows[row]![part] as SortValue;
+  const sorted = { parts: 4, packedParts: 2, valueAt, compare: () => 0 };
+  const { order } = finish(sortedByPrefixes(Int32Array.from(rows.keys()), sorted));
+  expect(order.join()).toBe([...rows.keys()].sort((a, b) => comparePrefixes(rows[a]!, rows[b]!)).join());
+});
 
 test("TB-13: no step moves more rows in a larger table", () => {
   const rowIds = Int32Array.from(Array(300_000).keys());

@@ -15,7 +15,7 @@ interface Run {
   isSorted: boolean;
 }
 
-const SLICE_ROWS = 1 << 14;
+export const SLICE_ROWS = 1 << 14;
 /** Merging a row takes less time than reading its value. */
 const MERGED_ROWS = 4 * SLICE_ROWS;
 const RUN_ROWS = 8;
@@ -32,10 +32,21 @@ export function* sortedRowIds(
   parts: number,
   valueAt: (rowId: number, part: number) => SortValue,
 ): Generator<void, Int32Array, void> {
-  const sorter = new Sorter(rowIds);
-  const { keys } = sorter;
+  yield* sortByValues(new Sorter(rowIds), 0, rowIds.length, parts, valueAt);
+  return rowIds;
+}
+
+/** Sorts a part of the sorter's rows. */
+export function* sortByValues(
+  sorter: Sorter,
+  firstRow: number,
+  endRow: number,
+  parts: number,
+  valueAt: (rowId: number, part: number) => SortValue,
+): Generator<void, void, void> {
+  const { keys, rowIds } = sorter;
   // No values are kept, and at most one run for each depth, so that a large table cannot fill the heap.
-  const pending: Run[] = [{ from: 0, to: rowIds.length, part: 0, depth: 0, isSorted: false }];
+  const pending: Run[] = [{ from: firstRow, to: endRow, part: 0, depth: 0, isSorted: false }];
   let work = 0;
   for (let run = pending.pop(); run !== undefined; run = pending.pop()) {
     const { from, to, part, depth } = run;
@@ -67,7 +78,6 @@ export function* sortedRowIds(
     run.isSorted = true;
     pending.push(run);
   }
-  return rowIds;
 }
 
 /** The length of the common prefix of two values that are equal before `start`, but at most `end`. */
@@ -106,7 +116,7 @@ function remainderOf(value: bigint, depth: number): bigint {
 }
 
 /** A stable merge sort of row ids by their keys. */
-class Sorter {
+export class Sorter {
   readonly rowIds: Int32Array;
   readonly keys: Float64Array;
   readonly #leftRowIds: Int32Array;

@@ -49,6 +49,20 @@ export class HashIndex {
     this.#put(hashOf(key), rowId + 1);
   }
 
+  /**
+   * Adds a row to a table that was made with room for it, unless another row has the same hash. Returns
+   * whether it has. It reads no rows, so that the cache misses of consecutive calls overlap.
+   */
+  addDistinct(hash: number, rowId: number): boolean {
+    const slots = this.#slots;
+    let at = this.#first(hash);
+    for (; slots[at + 1] !== 0; at = next(at, slots)) if (slots[at] === hash) return false;
+    slots[at] = hash;
+    slots[at + 1] = rowId + 1;
+    this.#size++;
+    return true;
+  }
+
   /** @param hash `hashOf` the row's key */
   remove(hash: number, rowId: number): void {
     const slots = this.#slots;

@@ -17,6 +17,8 @@ export class IndexLayout {
   readonly positions: readonly number[];
   /** The number of indexed columns. */
   readonly width: number;
+  /** See `setPackedPrefixes`. It is 0 unless that makes the prefixes cover more than two columns. */
+  readonly packedParts: number;
   readonly #toSortValue: readonly CellType["toKey"][];
   /** The primary key is hashed as `keyReader` reads it, and other indexes by their sort values. */
   readonly #toKey: readonly CellType["toKey"][];
@@ -32,6 +34,13 @@ export class IndexLayout {
     this.width = definition.on.length;
     const types = this.positions.map((position) => cellTypeOf(fields[position]!.type));
     this.#toSortValue = types.map(({ toKey, toSortValue }) => toSortValue ?? toKey);
+    const integers = types.findIndex(
+      ({ storage }, part) =>
+        part === types.length - 1 ||
+        this.#toSortValue[part] !== undefined ||
+        (storage !== "integer" && storage !== "int64"),
+    );
+    this.packedParts = integers < 2 ? 0 : integers;
     this.#isFirstPlain = this.#toSortValue[0] === undefined || types[0]!.storage === "float";
     this.#toKey = this.isPrimary ? types.map(({ toKey }) => toKey) : this.#toSortValue;
   }

@@ -1,10 +1,10 @@
 /**
  * One index over the newest rows of a table. A unique index is hashed, and gets a tree at its first range
- * read. Any other is a tree. Both are derived from the rows when they are first needed (TB-11).
+ * read at the latest. Any other is a tree. Both are derived from the rows when they are first needed (TB-11).
  */
 import { DataType } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
-import { joinKey } from "../../row-codec/composite-key.ts";
+import { hashOfJoined, joinKey } from "../../row-codec/composite-key.ts";
 import { type TextKey, textKeyOf } from "../../row-codec/text-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
 import { comparePrefixes, compareValues, type SortValue } from "../../table/sort-value.ts";
@@ -16,6 +16,7 @@ import { BTree, type SortedRows } from "./btree.ts";
 import { sortedRowIds } from "./build-index.ts";
 import { HashIndex, hashOf, type KeyedRows } from "./hash-index.ts";
 import type { IndexLayout } from "./index-layout.ts";
+import { sortedByPrefixes } from "./sort-by-prefixes.ts";
 
 const ROWS_PER_STEP = 8192;
 const FIRST_STEP_ROWS = 256;
@@ -69,6 +70,10 @@ export class RowIndex implements KeyedRows, SortedRows {
     return this.layout.positions.length;
   }
 
+  get packedParts(): number {
+    return this.layout.packedParts;
+  }
+
   get hasTree(): boolean {
     return this.#tree !== undefined;
   }
@@ -81,8 +86,10 @@ export class RowIndex implements KeyedRows, SortedRows {
   /** @throws the error of the violation */
   *build(): Steps<void> {
     if (this.isBuilt) return;
-    if (this.layout.definition.unique) yield* this.#buildHash();
-    else this.#tree = yield* this.#buildTree();
+    const { definition, width } = this.layout;
+    // Composite keys are mostly chosen for their ranges, whose first read must not sort the table.
+    if (!definition.unique || (this.#refusesNull && width > 1)) yield* this.buildTree();
+    if (definition.unique) yield* this.#buildHash();
   }
 
   /** Builds the tree now, which a unique index would get at its first range read. */
@@ -343,11 +350,42 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   #hashRows(hash: HashIndex, consecutive: ConsecutiveKeys, rowIds: Int32Array): void {
+    // A key may also repeat one of the consecutive ones, which only a lookup tells.
+    const count = consecutive.end === 0 ? rowIds.length : 0;
+    const hashes = new Int32Array(count);
+    const isHashed = new Uint8Array(count);
+    const parts = new Array<KeyValue | null>(this.layout.width);
+    for (let i = 0; i < count; i++) {
+      const own = this.#hashAt(rowIds[i]!, parts);
+      hashes[i] = own ?? 0;
+      isHashed[i] = own === undefined ? 0 : 1;
+    }
     for (let i = 0; i < rowIds.length; i++) {
+      if (i < count && isHashed[i] === 1 && hash.addDistinct(hashes[i]!, rowIds[i]!)) continue;
       const key = this.keyAt(rowIds[i]!);
       this.#checkNew(hash, consecutive, rowIds[i]!, key);
       if (key !== null) hash.add(key, rowIds[i]!);
     }
+  }
+
+  /**
+   * The hash of a row's key, for which most keys need not be made. Undefined for null, and for a long
+   * composite key.
+   *
+   * @param parts is overwritten
+   */
+  #hashAt(rowId: number, parts: (KeyValue | null)[]): number | undefined {
+    const { layout } = this;
+    const chunk = this.#rows.chunkOf(rowId);
+    const slot = chunk.slotOf(rowId);
+    const { columns } = chunk;
+    const { positions, width } = layout;
+    const ofBytes =
+      width === 1 && this.#hasPlainParts ? columns[positions[0]!]!.hashOfBytes(slot) : undefined;
+    if (ofBytes !== undefined) return ofBytes;
+    for (let i = 0; i < width; i++) parts[i] = layout.keyPartOf(columns[positions[i]!]!.get(slot), i);
+    if (width > 1) return hashOfJoined(parts);
+    return parts[0] === null ? undefined : hashOf(parts[0]!);
   }
 
   #checkNew(hash: HashIndex, consecutive: ConsecutiveKeys, rowId: number, key: KeyValue | null): void {
@@ -361,10 +399,17 @@ export class RowIndex implements KeyedRows, SortedRows {
   }
 
   *#buildTree(): Steps<BTree> {
-    const valueAt = (rowId: number, part: number) => this.valueAt(rowId, part);
-    const order = yield* sortedRowIds(yield* this.#rows.listingRowIds(), this.parts, valueAt);
-    // The lookups of a unique index go to its hash table, so its tree saves the memory for that.
-    return yield* BTree.build(this, order, !this.layout.definition.unique);
+    const rowIds = yield* this.#rows.listingRowIds();
+    // The lookups of a unique index go to its hash table, so its tree saves the memory for that. Comparing
+    // several columns of a row costs too much, however.
+    const { definition, width } = this.layout;
+    const hasKeys = !definition.unique || width > 1;
+    if (this.packedParts > 0) {
+      const { order, prefixes } = yield* sortedByPrefixes(rowIds, this);
+      return yield* BTree.build(this, order, hasKeys, prefixes);
+    }
+    const order = yield* sortedRowIds(rowIds, this.parts, (rowId, part) => this.valueAt(rowId, part));
+    return yield* BTree.build(this, order, hasKeys);
   }
 }
 

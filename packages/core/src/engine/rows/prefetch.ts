@@ -24,12 +24,15 @@ export interface Prefetcher {
 
 const loadNothing: Load = () => 0;
 
-const prefetcherOfShared = memoize(({ fields }: Schema): Prefetcher => {
-  const count = Math.min(COLUMNS_MAX, fields.length);
+export function prefetcherFor(positions: readonly number[]): Prefetcher {
+  const first = positions.slice(0, COLUMNS_MAX);
   return {
-    slots: compileCallOfEach<Column>(count, "prefetch") ?? loadNothing,
-    heaps: compileCallOfEach<Column>(count, "prefetchHeap") ?? loadNothing,
+    slots: compileCallOfEach<Column>(first, "prefetch") ?? loadNothing,
+    heaps: compileCallOfEach<Column>(first, "prefetchHeap") ?? loadNothing,
   };
-});
+}
 
+const prefetcherOfShared = memoize(({ fields }: Schema) => prefetcherFor([...fields.keys()]));
+
+/** For all columns. */
 export const prefetcherOf = (ofTable: Schema): Prefetcher => prefetcherOfShared(sharedSchemaOf(ofTable));

@@ -61,6 +61,8 @@ export class RowStore implements Model {
   nextRowId = 0;
   /** How many rows have been deleted. */
   deletions = 0;
+  /** That of the last read, which the next lookup probably repeats. Undefined stands for all columns. */
+  prefetcher: Prefetcher | undefined = undefined;
   /** By chunk number. Chunks without rows are dropped, except the last. */
   readonly chunks: (Chunk | undefined)[] = [];
   /** The numbers of the chunks, so that no pass depends on how many there once were. */
@@ -74,7 +76,6 @@ export class RowStore implements Model {
   /** How many rows the buffers have that several chunks share. */
   #sharedRows = 0;
   #repeatedScans = 0;
-  #prefetcher: Prefetcher | undefined = undefined;
   #lastPrefetched = -1;
   readonly #id = nextStoreId();
 
@@ -133,17 +134,16 @@ export class RowStore implements Model {
       recentStores[at] = this.#id;
     } else if (rowId === this.#lastPrefetched) return;
     this.#lastPrefetched = rowId;
-    this.#prefetcher ??= prefetcherOf(this.schema);
+    this.prefetcher ??= prefetcherOf(this.schema);
+    const { slots, heaps } = this.prefetcher;
     const chunk = this.chunkOf(rowId);
     const slot = chunk.slotOf(rowId);
-    prefetched[0] = this.#prefetcher.slots(chunk.columns, slot) | this.#prefetcher.heaps(chunk.columns, slot);
+    prefetched[0] = slots(chunk.columns, slot) | heaps(chunk.columns, slot);
   }
 
   /** Like `prefetch`, for the row ids among the next `PREFETCHED_ROWS_MAX` values. */
-  prefetchFrom(rows: readonly (number | CellRow)[], start: number): void {
+  prefetchFrom(rows: readonly (number | CellRow)[], start: number, { slots, heaps }: Prefetcher): void {
     if (this.numRows < PREFETCHED_ROWS_MIN) return;
-    this.#prefetcher ??= prefetcherOf(this.schema);
-    const { slots, heaps } = this.#prefetcher;
     const end = Math.min(rows.length, start + PREFETCHED_ROWS_MAX);
     let bits = 0;
     for (let round = 0; round < 2; round++) {

@@ -44,6 +44,39 @@ export const RANGE_CASES: Cases = {
     });
   },
 
+  "TB-18: a read returns only the columns that it chooses": async (stores) => {
+    await openOrders(stores, SAMPLE);
+    await run(stores, async (tx) => {
+      const orders = ordersOf(tx);
+      await orders.update(2, { note: "own" });
+      const first: { number: string } | undefined = await orders.get(1, { columns: ["number"] });
+      assert.deepEqual(first, { number: "n1" });
+      assert.deepEqual(await orders.get(2, { columns: ["note", "id"] }), { note: "own", id: 2 });
+      assert.equal(await orders.get(9, { columns: ["id"] }), undefined);
+      assert.deepEqual(await orders.by("byNumber").get("n4", { columns: ["customer"] }), { customer: 2 });
+      const { rows, cursor } = await byCustomer(tx).page({ limit: 2, columns: ["note"] });
+      assert.deepEqual(rows, [{ note: null }, { note: "own" }]);
+      assert.equal(cursor, (await byCustomer(tx).page({ limit: 2 })).cursor);
+      assert.deepEqual(await tx.table("orders").get(3, { columns: ["customer"] }), { customer: 1 });
+      // @ts-expect-error The row has only the chosen columns.
+      assert.equal((await orders.page({ columns: ["id"] })).rows[0]!.note, undefined);
+      for (const options of [
+        { columns: ["price"] },
+        { columns: [] },
+        { columns: "id" },
+        { column: ["id"] },
+      ]) {
+        assert.equal(await codeOfCall(() => orders.get(1, options as never)), "KHONSU_INVALID_OPTION");
+        assert.equal(await codeOfCall(() => orders.page(options as never)), "KHONSU_INVALID_OPTION");
+      }
+    });
+  },
+
+  "TB-18: a read of some columns conflicts with a change of any": async (stores) => {
+    const read: Step = (tx) => ordersOf(tx).get(1, { columns: ["number"] });
+    assert.equal(await conflicts(stores, read, (tx) => ordersOf(tx).update(1, { note: "new" })), true);
+  },
+
   "TB-9: a cursor stays valid across transactions and the deletion of its row": async (stores) => {
     await openOrders(stores, SAMPLE);
     for (const reverse of [false, true]) {
