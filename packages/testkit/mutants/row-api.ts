@@ -60,8 +60,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-9-own-rows-shorten-page",
     description: "In a cluster, a page lacks rows if the transaction has deleted some of its range.",
     file: session("tables/shard-table.ts"),
-    search: "query.limit + (buffer?.rows.length ?? 0)",
-    replace: "query.limit",
+    search: "if (hidden.length <= extra) return fetched;",
+    replace: "if (hidden.length >= 0) return fetched;",
   },
   {
     name: "rw-15-key-rounded",

@@ -41,10 +41,15 @@ const UNCOUNTED_ROWS_MAX = 4096;
 const COUNTED_BY_FETCH_MAX = 64;
 /** The same for each row that would have to be looked up by its key. */
 const ROWS_PER_LOOKUP = 4;
+/** A range is first fetched with so many rows beyond its limit, and then with so many times as many. */
+const EXTRA_ROWS_MIN = 8;
+const EXTRA_ROWS_GROWTH = 16;
 /** A node accepts 1,024 keys in a request, which other reads may share. */
 const LOOKUP_KEYS_MAX = 512;
 /** For a whole transaction: each range read completes the rows again, whereas a table is fetched once. */
 const COMPLETED_ROWS_MAX = 4096;
+
+type FetchedRange = NonNullable<Awaited<ReturnType<ClusterState["tables"]["range"]>>>;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
   open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
@@ -276,16 +281,9 @@ export class ShardTable implements TableAccess {
     const { definition, keyColumn, primary } = table;
     if (definition === undefined || buffer?.isPartial || !isByRow(this.#written?.intent, keyColumn))
       return undefined;
-    // Each of the transaction's changes can remove one of the shard's rows from the range.
-    const wider = { ...query, limit: query.limit + (buffer?.rows.length ?? 0) };
-    const fetched = this.#operation.awaited(encodeQuery(wider), () =>
-      state.tables.range(name, keyColumn, wider, false),
-    );
+    const fetched = this.#fetchRange(query, buffer);
     if (fetched === undefined) return undefined;
-    const { metadata, rows, version } = fetched;
-    // Under read committed the definition may have changed since the query was built.
-    if (metadata.definition !== definition) this.#operation.restartWith(metadata.schema);
-    this.#expect(metadata.schema);
+    const { rows, version } = fetched;
     const found =
       buffer === undefined ? rows : withOwnRows({ table, snapshot: 0, buffer }, index, query, rows);
     if (query.limit === 0) return found;
@@ -305,6 +303,33 @@ export class ShardTable implements TableAccess {
         state.noteRow(name, keyColumn, key, { version, found: undefined }, isLookup);
     }
     return found;
+  }
+
+  /**
+   * The first committed rows of a query, and one more for each of them that the transaction has changed. Few
+   * of its changes are usually in the range, so the limit rises only while they hide too many rows.
+   */
+  #fetchRange(query: IndexQuery, buffer: ClientRows | undefined): FetchedRange | undefined {
+    const { definition, keyColumn, primary } = this.table;
+    const changes = buffer?.rows.length ?? 0;
+    for (
+      let extra = Math.min(changes, EXTRA_ROWS_MIN);
+      ;
+      extra = Math.min(changes, extra * EXTRA_ROWS_GROWTH)
+    ) {
+      const wider = { ...query, limit: query.limit + extra };
+      const fetched = this.#operation.awaited(encodeQuery(wider), () =>
+        this.#state.tables.range(this.#name, keyColumn, wider, false),
+      );
+      if (fetched === undefined) return undefined;
+      const { metadata, rows } = fetched;
+      // Under read committed the definition may have changed since the query was built.
+      if (metadata.definition !== definition) this.#operation.restartWith(metadata.schema);
+      this.#expect(metadata.schema);
+      if (extra === changes || rows.length < wider.limit) return fetched;
+      const hidden = rows.filter((cells) => buffer!.find(primary.layout.keyOf(cells)!) !== undefined);
+      if (hidden.length <= extra) return fetched;
+    }
   }
 
   #noteRange(read: IndexRead, buffer?: ClientRows): void {

@@ -77,6 +77,20 @@ export const RANGE_CASES: Cases = {
     assert.equal(await conflicts(stores, read, (tx) => ordersOf(tx).update(1, { note: "new" })), true);
   },
 
+  "TB-9: a page passes any number of rows that the transaction has deleted": async (stores) => {
+    await openOrders(
+      stores,
+      Array.from({ length: 300 }, (_, id) => order(id)),
+    );
+    await run(stores, async (tx) => {
+      for (const end of [7, 8, 9, 128, 129, 130, 299]) {
+        await ordersOf(tx).deleteRange({ to: [end] });
+        const { rows } = await ordersOf(tx).page({ limit: 2 });
+        assert.deepEqual(idsOf(rows), end === 299 ? [end] : [end, end + 1]);
+      }
+    });
+  },
+
   "TB-9: a cursor stays valid across transactions and the deletion of its row": async (stores) => {
     await openOrders(stores, SAMPLE);
     for (const reverse of [false, true]) {
