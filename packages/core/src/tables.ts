@@ -7,7 +7,7 @@
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
-export type { TableDifference } from "./engine/table-difference.ts";
+export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export {
   type BatchAccess,
   BatchTable,
@@ -19,6 +19,7 @@ export {
 } from "./row-api/batch-table.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
 export { columnsIn } from "./row-api/range-query.ts";
+export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {

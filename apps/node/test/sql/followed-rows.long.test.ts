@@ -1,6 +1,7 @@
 /**
  * The engine's copy of a table follows the rows that change, in an embedded store and on a cluster (SQ-7).
  */
+import type { TransactionContext } from "@khonsu/core";
 import { batchOf, parseSchema, rowsOf } from "@khonsu/files/values";
 import { howMany } from "@khonsu/properties/how-many";
 import type { SqlCall } from "@khonsu/sql";
@@ -16,6 +17,11 @@ const calls = vi.spyOn(Engine.prototype, "call");
 const loads = () => calls.mock.calls.splice(0).filter(([operation]) => operation === "load").length;
 beforeEach(() => void loads());
 afterAll(() => calls.mockRestore());
+
+function ignoreConflict(error: unknown): void {
+  const codes = ["KHONSU_WRITE_CONFLICT", "KHONSU_SERIALIZATION_FAILURE", "KHONSU_RETRIES_EXHAUSTED"];
+  if (!codes.includes((error as { readonly code: string }).code)) throw error;
+}
 
 describe.for(STORES)("$name", ({ store, session, run, name }) => {
   const stored = async (key: string) =>
@@ -83,6 +89,57 @@ describe.for(STORES)("$name", ({ store, session, run, name }) => {
     expect(await sum()).toBe(first - 5);
     // A column that is loaded later lines up with the rows that are left.
     expect(await run("from u")).toEqual(await stored("u"));
+  });
+
+  test("overlapping transactions each see their snapshot and their own changes", async () => {
+    await create("o", 5000, ", l: list<int32>");
+    await run("from o");
+    const random = new Random(Number(process.env.KHONSU_SEED));
+    const id = () => random.pick([0, 4090, 4994]) + random.below(12);
+    const change = () =>
+      random.pick([
+        `update o set v = ${random.pick(["null", "-v", "0", "v + 1e9"])} where id = ${id()}`,
+        `update o set v = v + 1, s = 's${id()}' where id in (${id()}, ${id()}, ${id()}, ${id()}, ${id()})`,
+        `insert or replace into o values (${id()}, 5, 'new', true, [1])`,
+        `insert or replace into o values (${5000 + random.below(50)}, 6, 'end', null, null)`,
+        `delete from o where id = ${id()}`,
+      ]);
+    const isNear = ({ id }: { readonly id?: unknown }) => (id as number) % 4090 < 12 || (id as number) > 4990;
+    const round = async (tx: TransactionContext) => {
+      await tx.has("o");
+      for (let i = random.below(4); i >= 0; i--) {
+        await run(change(), random.below(2) === 0 ? { tx } : {}).catch(ignoreConflict);
+        const list = random.pick(["id, v", "id, s, b", "id, v, s, b, l"]);
+        const [seen, counted] = await Promise.all([
+          run(`select ${list} from o where id % 4090 < 12 or id > 4990`, { tx }),
+          run("select count(*)::int n from o", { tx }),
+          run("select sum(v) from o"),
+        ]);
+        const all = [...rowsOf((await tx.read("o"))!)];
+        const names = list.split(", ");
+        const own = all
+          .filter(isNear)
+          .map((row) => Object.fromEntries(names.map((name) => [name, row[name]])));
+        expect([seen, counted]).toEqual([own, [{ n: all.length }]]);
+      }
+    };
+    const options = { isolation: "repeatable-read", retries: 0 } as const;
+    for (let i = 0; i < howMany(4, 30); i++)
+      await Promise.all([1, 2, 3].map(() => store.transact(round, options).catch(ignoreConflict)));
+  }, 120_000);
+
+  test("a query after a write of its transaction loads nothing", async () => {
+    await create("own", 500);
+    await store.transact((tx) => tx.write("ownlog", rows(0, 500)), {});
+    for (let i = 1; i <= 3; i++) {
+      const call = { transaction: await session.begin() };
+      await run(`update own set v = 1e9 where id = ${i}`, call);
+      await run("insert into ownlog (id, v) values (1, 1e9)", call);
+      for (const table of ["own", "ownlog"])
+        expect(await run(`select count(*)::int n from ${table} where v + 0 = 1e9`, call)).toEqual([{ n: i }]);
+      await call.transaction.commit();
+      expect(loads() > 0).toBe(i === 1);
+    }
   });
 
   test("a scan that fetched no rows still conflicts with a change of any row", async () => {

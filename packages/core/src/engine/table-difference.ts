@@ -57,6 +57,13 @@ export function differenceOfRows(
   return { updated, deleted, rows: rows.batchOfRows(present.map((rowId) => rows.row(rowId))) };
 }
 
+/** The position of each row among all rows. The id -1 stands for an absent row, and gives -1. */
+export function positionsOfRows(rows: RowStore, rowIds: readonly number[]): number[] {
+  const ascending = rowIds.filter((rowId) => rowId >= 0).sort((a, b) => a - b);
+  const byId = new Map(positionsOf(rows, ascending).map((position, i) => [ascending[i]!, position]));
+  return rowIds.map((rowId) => byId.get(rowId) ?? -1);
+}
+
 /** For each of the ascending row ids, the number of rows with a lower one. */
 function positionsOf(rows: RowStore, rowIds: readonly number[]): number[] {
   const numbers = rows.chunkNumbers();

@@ -163,7 +163,7 @@ export class BatchTable {
    * Counts as a read of the whole table, but fetches only the rows that have changed since an earlier call.
    *
    * @param since the version that the earlier call returned
-   * @returns undefined if the table is absent, or if the caller has to read its rows to learn its version
+   * @returns undefined if the table is absent, or if the caller has to read its rows
    */
   async changesSince(since: number | undefined): Promise<TableVersion | undefined> {
     return this.#access.changesSince(since);

@@ -1,11 +1,12 @@
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
-import { differenceAfter } from "../engine/table-difference.ts";
+import { differenceAfter, positionsOfRows, type TableDifference } from "../engine/table-difference.ts";
 import { batchOfFound } from "../engine/table-reader.ts";
-import { batchesOfContents, batchOfContents, definitionOf, type Value } from "../engine/value.ts";
+import { batchesOfContents, batchOfContents, contentsOf, definitionOf, type Value } from "../engine/value.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { MergeOperation } from "../transaction/merge-operation.ts";
 import {
   definingValue,
   noteDefinitionRead,
@@ -22,6 +23,7 @@ import { type BatchAccess, writeRows } from "./batch-table.ts";
 import { changeDefinition } from "./definition-writes.ts";
 import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
+import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
 import type { TableSource } from "./table-access.ts";
 import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 
@@ -82,6 +84,13 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     state.checkUsable(scope);
     return OpenTable.of(state, name, keyColumn, readMetadata(state, name)!.schema);
   };
+  const find: BatchAccess["find"] = (keyColumn, keys, isLookup) => {
+    const reader = open(keyColumn);
+    return batchOfFound(
+      reader,
+      keys.map((key) => reader.find(key, isLookup)).filter((found) => found !== undefined),
+    );
+  };
   return {
     defaultKey: state.policy.keyColumn,
     isLocal: true,
@@ -91,13 +100,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     noteHeadRead: () => {
       if (state.status === "open") noteDependency(state, name);
     },
-    find: (keyColumn, keys, isLookup) => {
-      const reader = open(keyColumn);
-      return batchOfFound(
-        reader,
-        keys.map((key) => reader.find(key, isLookup)).filter((found) => found !== undefined),
-      );
-    },
+    find,
     select: (keyColumn, query, isLookup) => {
       const reader = open(keyColumn);
       return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query, isLookup));
@@ -107,7 +110,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       return contents && batchOfContents(contents);
     },
     verify: () => void readContents(state, scope, name, true),
-    changesSince: (since) => changesSince(state, scope, name, since),
+    changesSince: (since) => changesSince(state, scope, name, since, find),
     write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);
       const writer = OpenTable.of(state, name, keyColumn, schema);
@@ -121,26 +124,48 @@ function changesSince(
   scope: number,
   name: string,
   since: number | undefined,
+  find: BatchAccess["find"],
 ): TableVersion | undefined {
   state.checkUsable(scope);
-  if (state.entry(name) !== undefined) {
-    const own = readContents(state, scope, name);
-    return own && { version: undefined, schema: own.schema, difference: undefined };
-  }
-  const committed = readCommitted(state, name);
-  const value = committed?.value;
+  const entry = state.entry(name);
+  const steps = startOf(entry) === undefined ? stepsOf(entry) : undefined;
+  if (entry !== undefined && steps === undefined) return undefined;
+  const read = readCommitted(state, name, entry !== undefined);
+  const value = read?.value;
   if (value === undefined) return undefined;
-  const version = timestampOf(state, committed)!;
-  if (!(value instanceof Table))
-    return {
-      version,
-      schema: value.schema,
-      difference: differenceSince(state.host, name, value, version, since),
-    };
-  const isSameTable = since !== undefined && since >= committed!.timestamp && since < version;
-  return {
-    version,
-    schema: value.schema,
-    difference: differenceAfter(value, isSameTable ? since : undefined, state.snapshot),
+  const { snapshot } = state;
+  const own = steps && ownDifference(steps, value, snapshot, find);
+  if (steps !== undefined && own === undefined) return undefined;
+  const version = timestampOf(state, read)!;
+  const isSameTable = since !== undefined && since >= read!.timestamp && since < version;
+  const difference =
+    value instanceof Table
+      ? differenceAfter(value, isSameTable ? since : undefined, snapshot)
+      : differenceSince(state.host, name, value, version, since);
+  // This counts as the read, and reports what the transaction's rows violate.
+  if (entry !== undefined) readContents(state, scope, name);
+  const committed = async () => {
+    state.checkUsable(scope);
+    const isCurrent = timestampOf(state, readCommitted(state, name, true)) === version;
+    return isCurrent ? batchesOfContents(contentsOf(value, state.snapshot)) : undefined;
   };
+  return { version, schema: value.schema, difference, own, committed };
+}
+
+function ownDifference(
+  steps: MergeOperation,
+  value: Value,
+  snapshot: number,
+  find: BatchAccess["find"],
+): TableDifference | undefined {
+  if (!(value instanceof Table))
+    return appendedDifference(steps, { keyColumn: undefined, schema: value.schema });
+  const keys = steps.onlyRows?.table === value ? writtenKeys(steps, value) : undefined;
+  if (keys === undefined) return undefined;
+  const rowIds = keys.map((key) => value.rowIdAt(key, snapshot));
+  const positions = positionsOfRows(value.rowsAt(snapshot), rowIds);
+  // The rows of this store are found at once.
+  return writtenDifference(keys, positions, value, (some) =>
+    find(value.keyColumn, some, true),
+  ) as TableDifference;
 }

@@ -9,11 +9,15 @@ import { chunksOf, type StoredValue } from "./stored-value.ts";
 
 /** A transaction's view of a table, without its rows. */
 export interface TableVersion {
-  /** Undefined if the transaction has written the table. */
-  readonly version: number | undefined;
+  /** The committed version. */
+  readonly version: number;
   readonly schema: Schema;
   /** Undefined if it is unknown, or if reading the whole table costs less. */
   readonly difference: TableDifference | undefined;
+  /** How the transaction's writes change the committed version; undefined if it has made none. */
+  readonly own?: TableDifference | undefined;
+  /** The rows of the committed version; undefined if the transaction now sees a later one. */
+  committed(): Promise<readonly RecordBatch[] | undefined>;
 }
 
 let stores = 0;

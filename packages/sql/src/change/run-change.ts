@@ -148,7 +148,7 @@ async function runOn(
 ): Promise<RecordBatch> {
   const { table } = target;
   const others = plan.tables.filter((each) => each !== plan.target!.table);
-  const inputs = planned(await openInputs(cache, snapshot, others));
+  const inputs = planned(await openInputs(cache, snapshot, others, false));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
   const lease = await (value && cache.leaseOnce(value, table.columns, needed))?.catch((error: unknown) => {
     inputs.release();

@@ -18,16 +18,9 @@ export interface Requests {
   readonly exec: { readonly sql: string };
   /** Adds rows to a table that `exec` has created. */
   readonly load: { readonly table: string; readonly rows: Uint8Array };
-  /** Changes the rows of such a table. Rows are named by the engine's ids. */
-  readonly patch: {
-    readonly table: string;
-    readonly updated: readonly number[];
-    readonly deleted: readonly number[];
-    /** The updated rows, and then the new ones. */
-    readonly rows: Uint8Array;
-    /** The request fails unless the last new row gets this id. */
-    readonly lastId: number | undefined;
-  };
+  readonly patch: Patch;
+  /** Finds the columns in which the rows of such a table with these ids differ from the given rows. */
+  readonly compare: { readonly table: string; readonly ids: readonly number[]; readonly rows: Uint8Array };
   /** Starts a statement. `setup` creates what it reads, and is rolled back when the result ends. */
   readonly run: {
     readonly setup: string;
@@ -39,6 +32,8 @@ export interface Requests {
     readonly rows?: Uint8Array | undefined;
     /** Statements that fill tables of `setup`. They run after `rows` are added. */
     readonly fill?: string | undefined;
+    /** Changes of cached tables that only this statement sees. It must be a query. */
+    readonly patches?: readonly Patch[] | undefined;
   };
   readonly next: { readonly result: number };
   readonly end: { readonly result: number };
@@ -54,12 +49,27 @@ export interface Responses {
   readonly exec: undefined;
   readonly load: undefined;
   readonly patch: undefined;
+  /** Their names. */
+  readonly compare: readonly string[];
   readonly run: Piece & {
     /** The id for `next` and `end`; undefined if these are all rows, and the statement has ended. */
     readonly result: number | undefined;
   };
   readonly next: Piece;
   readonly end: undefined;
+}
+
+/** Changes the rows of a table that `exec` has created. Rows are named by the engine's ids. */
+export interface Patch {
+  readonly table: string;
+  readonly updated: readonly number[];
+  /** The names of the columns that the updated rows get. */
+  readonly assigned: readonly string[];
+  readonly deleted: readonly number[];
+  /** The updated rows, and then the new ones. */
+  readonly rows: Uint8Array;
+  /** The request fails unless the last new row gets this id. */
+  readonly lastId?: number | undefined;
 }
 
 /** A part of a result. */

@@ -2,6 +2,7 @@
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { standIn } from "../engine/column-not-loaded.ts";
+import type { Patch } from "../engine/protocol.ts";
 import { columnsOf, sameColumns } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
@@ -20,6 +21,8 @@ export interface Inputs {
   readonly rows?: Uint8Array | undefined;
   /** Statements that run after `setup`, on every execution. */
   readonly fill?: string | undefined;
+  /** Changes of the cached tables that only this statement sees. */
+  readonly patches?: readonly Patch[] | undefined;
   release(): void;
 }
 
@@ -50,6 +53,7 @@ export async function openInputs(
   cache: TableCache,
   snapshot: Snapshot,
   tables: readonly PlannedTable[],
+  isQuery: boolean,
   given?: TableValue,
 ): Promise<Inputs | undefined> {
   const leases: Lease[] = [];
@@ -62,7 +66,7 @@ export async function openInputs(
       const { columns, needed } = table;
       const lease = given
         ? await cache.leaseOnce(given, columns, needed)
-        : await leaseAll(cache, snapshot, table);
+        : await leaseAll(cache, snapshot, table, isQuery);
       if (lease === undefined) {
         release();
         return undefined;
@@ -72,7 +76,8 @@ export async function openInputs(
         `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS ${viewOf(table, lease)};`,
       );
     }
-    return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, release };
+    const patches = leases.flatMap((lease) => lease.patches ?? []);
+    return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, patches, release };
   } catch (error) {
     release();
     throw error;
@@ -83,9 +88,11 @@ async function leaseAll(
   cache: TableCache,
   snapshot: Snapshot,
   table: PlannedTable,
+  isQuery: boolean,
 ): Promise<Lease | undefined> {
   const { ref, columns, needed } = table;
-  const followed = ref.key === undefined ? undefined : await cache.follow(snapshot, ref.key, columns, needed);
+  const followed =
+    ref.key === undefined ? undefined : await cache.follow(snapshot, ref.key, columns, needed, isQuery);
   if (followed !== undefined) return followed;
   const value = await currentValue(snapshot, table);
   return value && cache.lease(value, columns, needed);

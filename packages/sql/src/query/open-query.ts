@@ -104,11 +104,11 @@ async function openQueryInputs(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<Inputs | DirectResult | undefined> {
-  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables);
+  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables, true);
   const shape = await currentShape(snapshot, plan.tables[0]!);
   if (shape === undefined) return undefined;
   const found = await fetchByKey(snapshot, plan, shape, parameters);
   const direct = found && (await runDirect(plan, shape, found, parameters));
   if (direct !== undefined) return { direct, release: () => {} };
-  return openInputs(cache, snapshot, plan.tables, found && valueOfRows(found));
+  return openInputs(cache, snapshot, plan.tables, true, found && valueOfRows(found));
 }

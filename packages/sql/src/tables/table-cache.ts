@@ -3,23 +3,25 @@
  * memory is needed. The newest copy of a key is updated with the changed rows (SQ-7).
  */
 
-import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { type BatchTable, batchTableOf, type TableDifference } from "@khonsu/core/tables";
+import { type BatchTable, batchTableOf, type TableDifference, type TableVersion } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
-import { INLINE_TABLE } from "../engine/protocol.ts";
+import { INLINE_TABLE, type Patch } from "../engine/protocol.ts";
 import { type Column, columnsOf, sameColumns } from "./columns.ts";
-import { engineColumns, selected } from "./engine-rows.ts";
+import { engineColumns, PIECE_BYTES, selected } from "./engine-rows.ts";
+import { changesAfter, type RecentChange, undoing, withChange } from "./recent-changes.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { TableCopy } from "./table-copy.ts";
 import { identityOf, type TableValue } from "./table-value.ts";
 
 /** Uncached rows up to this size are sent with their statement, which saves three requests. */
 const INLINE_BYTES_MAX = 2 ** 20;
+/** A statement waits for others on its table about as long as a copy of the table would take. */
+const [WAIT_MS, COPIED_BYTES_PER_MS] = [10, 2 ** 18];
 
 interface Entry {
-  readonly copy: TableCopy;
+  copy: TableCopy;
   /** Undefined if the copy is dropped after its last use. */
   identity: string | undefined;
   /** Set for a version of one key. */
@@ -27,6 +29,19 @@ interface Entry {
   uses: number;
   /** Serializes the work on the copy. It rejects if the copy is invalid. */
   ready: Promise<void>;
+  recent: readonly RecentChange[];
+  /** The positions of the rows that running queries have changed for themselves. */
+  readonly patched: Set<number>;
+  /** They are called after each release. */
+  readonly waiting: Set<() => void>;
+}
+
+/** The copy that is closest to what a transaction sees. */
+interface Found {
+  readonly seen: TableVersion;
+  readonly entry?: Entry;
+  /** That of the entry, which may be later than the transaction's. */
+  readonly version: number;
 }
 
 /** A table that does not change until it is released. */
@@ -38,6 +53,8 @@ export interface Lease {
   readonly columns: ReadonlySet<number>;
   /** Rows to send with the statement, and the SQL that creates their table. */
   readonly inline?: { readonly setup: string; readonly rows: Uint8Array } | undefined;
+  /** Changes of the table that the statement has to make first. Only `columns` get their new values. */
+  readonly patches?: readonly Patch[] | undefined;
   release(): void;
 }
 
@@ -58,6 +75,7 @@ export class TableCache {
    * Builds the transaction's version of a key from a cached copy, loading at most the changed rows. That
    * counts as a read of the whole table.
    *
+   * @param isQuery whether the lease may have `patches`
    * @returns undefined if the caller has to read the rows and call `lease`
    */
   async follow(
@@ -65,22 +83,100 @@ export class TableCache {
     key: string,
     columns: readonly Column[],
     wanted: readonly number[],
+    isQuery = false,
   ): Promise<Lease | undefined> {
     reads?.push({ key });
     const table = batchTableOf(tx, key);
-    const entry = table && (await this.#entryFor(table, key, columns));
-    if (entry === undefined) return undefined;
-    const isUsable = await entry.ready.then(
-      () => wanted.every((column) => entry.copy.columns.includes(column)),
-      () => false,
-    );
-    if (isUsable) return this.#leaseOf(entry);
-    this.#release(entry);
-    return undefined;
+    const found = table && (await this.#find(table, key, columns));
+    if (found === undefined) return undefined;
+    const { entry, seen } = found;
+    const changes = seen.own === undefined ? [] : [{ ...seen.own, rows: toRecordBatch(seen.own.rows) }];
+    const isEarlier = found.version !== seen.version;
+    try {
+      const isReady = await entry?.ready.then(
+        () => true,
+        () => false,
+      );
+      const hasColumns = isReady && wanted.every((column) => entry!.copy.columns.includes(column));
+      if (!isEarlier && changes.length === 0)
+        return hasColumns ? this.#leaseOf(this.#use(entry!)) : undefined;
+      // A copy without columns has no table that could be changed.
+      const isUsable = hasColumns && entry!.copy.columns.length > 0;
+      if (!isQuery || !changes.every(({ rows }) => sameColumns(columnsOf(rows.schema), columns)))
+        return undefined;
+      const undone = isUsable && isEarlier ? await undoingFor(entry!, seen) : undefined;
+      if (isUsable && (!isEarlier || undone !== undefined))
+        return await this.#patched(
+          entry!,
+          undone === undefined ? changes : [undone, ...changes],
+          columns,
+          wanted,
+        );
+      // The committed rows serve later statements too, unlike those of the transaction.
+      const value = changes.length === 0 ? undefined : await committedValue(key, seen);
+      if (value === undefined) return undefined;
+      const loaded = await this.#load(value, columns, wanted.length === 0 ? [0] : wanted);
+      return await this.#patched(loaded, changes, columns, wanted).finally(() => this.#release(loaded));
+    } finally {
+      if (entry !== undefined) this.#release(entry);
+    }
+  }
+
+  /** A lease whose query changes the copy within a transaction of the engine. */
+  async #patched(
+    entry: Entry,
+    differences: readonly TableDifference[],
+    columns: readonly Column[],
+    wanted: readonly number[],
+  ): Promise<Lease | undefined> {
+    const positions = differences.flatMap(({ updated, deleted }) => [...updated, ...deleted]);
+    // The engine lets only one transaction at a time change a row.
+    const isFree = () => positions.every((position) => !entry.patched.has(position));
+    if (!isFree()) await waitFor(entry, isFree);
+    if (!isFree()) return this.#changedCopy(entry, differences, columns, wanted);
+    for (const position of positions) entry.patched.add(position);
+    const lease = this.#leaseOf(this.#use(entry));
+    const release = () => {
+      for (const position of positions) entry.patched.delete(position);
+      lease.release();
+    };
+    let patches: readonly Patch[] | undefined;
+    try {
+      patches = await entry.copy.patchesFor(differences, columns, wanted);
+      // Another statement may have added columns meanwhile, which makes a new table.
+      if (entry.copy.source !== lease.source) patches = undefined;
+      return patches && { ...lease, columns: new Set(wanted), patches, release };
+    } finally {
+      if (patches === undefined) release();
+    }
+  }
+
+  /** A copy for one statement. */
+  async #changedCopy(
+    base: Entry,
+    differences: readonly TableDifference[],
+    columns: readonly Column[],
+    wanted: readonly number[],
+  ): Promise<Lease | undefined> {
+    const entry = this.#use(this.#add(new TableCopy(this.#engine, 0), undefined, undefined));
+    try {
+      await entry.copy.copyFrom(base.copy);
+      for (const difference of differences) await entry.copy.apply(difference, columns);
+      return wanted.every((i) => entry.copy.columns.includes(i))
+        ? this.#leaseOf(this.#use(entry))
+        : undefined;
+    } finally {
+      this.#release(entry);
+    }
   }
 
   /** @param wanted the positions of the columns that the statement needs */
   async lease(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
+    return this.#leaseOf(await this.#load(value, columns, wanted));
+  }
+
+  /** The caller must release the entry. */
+  async #load(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Entry> {
     const { identity, of, batches } = value;
     const known = identity === undefined ? undefined : this.#entries.get(identity);
     const rows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
@@ -92,11 +188,11 @@ export class TableCache {
     entry.ready.catch(() => {});
     try {
       await loaded;
-      return this.#leaseOf(entry);
+      return entry;
     } catch (error) {
       this.#release(entry);
       // A change that failed has removed the copy.
-      if (entry === known && entry.identity === undefined) return this.lease(value, columns, wanted);
+      if (entry === known && entry.identity === undefined) return this.#load(value, columns, wanted);
       throw error;
     }
   }
@@ -120,46 +216,71 @@ export class TableCache {
   }
 
   /** The caller must release the entry. */
-  async #entryFor(table: BatchTable, key: string, columns: readonly Column[]): Promise<Entry | undefined> {
-    const since = this.#newest.get(key)?.of?.version;
-    const seen = await table.changesSince(since);
-    if (seen === undefined || !sameColumns(columnsOf(seen.schema), columns)) return undefined;
-    const { version, difference } = seen;
-    const known = version === undefined ? undefined : this.#entries.get(identityOf(key, version));
-    if (known !== undefined) return this.#use(known);
-    // Another statement may have moved the copy meanwhile.
-    const base = since === undefined ? undefined : this.#entries.get(identityOf(key, since));
-    if (base === undefined || difference === undefined) return undefined;
-    const rows: RecordBatch = toRecordBatch(difference.rows);
-    if (!base.copy.canApply(difference, columns)) return undefined;
-    return this.#advance(
-      base,
-      version === undefined ? undefined : { key, version },
-      { ...difference, rows },
-      columns,
-    );
+  async #find(table: BatchTable, key: string, columns: readonly Column[]): Promise<Found | undefined> {
+    for (;;) {
+      const base = this.#newest.get(key);
+      const seen = await table.changesSince(base?.of?.version);
+      if (seen === undefined || !sameColumns(columnsOf(seen.schema), columns)) return undefined;
+      const { version, difference } = seen;
+      const known = this.#entries.get(identityOf(key, version));
+      if (known !== undefined) return { seen, version, entry: this.#use(known) };
+      const newest = this.#newest.get(key);
+      if (newest !== undefined && newest.of!.version > version)
+        return { seen, version: newest.of!.version, entry: this.#use(newest) };
+      // Another statement has moved the copy closer to this version.
+      if (newest !== undefined && newest !== base) continue;
+      const rows = difference && toRecordBatch(difference.rows);
+      if (newest === undefined || rows === undefined || rows.data.byteLength > PIECE_BYTES)
+        return { seen, version };
+      return {
+        seen,
+        version,
+        entry: this.#advance(newest, { key, version }, { ...difference!, rows }, columns),
+      };
+    }
   }
 
-  /** Changes the copy itself if nothing else needs it, and otherwise a second one. */
-  #advance(base: Entry, of: Entry["of"], difference: TableDifference, columns: readonly Column[]): Entry {
-    const isShared = base.uses > 0 || of === undefined;
-    const copy = isShared ? new TableCopy(this.#engine, 0) : base.copy;
-    if (isShared) this.#use(base);
-    if (of !== undefined) this.#remove(base);
-    const entry = this.#use(this.#add(copy, of && identityOf(of.key, of.version), of));
-    const filled = isShared ? base.ready.then(() => copy.copyFrom(base.copy)) : base.ready;
-    entry.ready = filled
-      .finally(() => isShared && this.#release(base))
-      .then(() => copy.apply(difference, columns))
-      .catch((error: unknown) => {
-        this.#remove(entry);
-        throw error;
-      });
+  /** Changes the copy itself once its statements have ended. If they take long, it changes a second one. */
+  #advance(
+    base: Entry,
+    of: NonNullable<Entry["of"]>,
+    difference: TableDifference,
+    columns: readonly Column[],
+  ): Entry {
+    const from = base.of!.version;
+    this.#use(base);
+    const entry = this.#use(this.#add(new TableCopy(this.#engine, 0), identityOf(of.key, of.version), of));
+    const fill = async () => {
+      try {
+        await base.ready;
+        if (base.uses > 1) await waitFor(base, () => base.uses === 1);
+        this.#remove(base);
+        if (base.uses > 1) await entry.copy.copyFrom(base.copy);
+        else [entry.copy, base.copy] = [base.copy, entry.copy];
+      } finally {
+        this.#release(base);
+      }
+      entry.recent = withChange(base.recent, { from, rowsBefore: entry.copy.rows }, difference);
+      await entry.copy.apply(difference, columns);
+    };
+    entry.ready = fill().catch((error: unknown) => {
+      this.#remove(entry);
+      throw error;
+    });
     return entry;
   }
 
   #add(copy: TableCopy, identity: string | undefined, of: Entry["of"]): Entry {
-    const entry: Entry = { copy, identity, of, uses: 0, ready: Promise.resolve() };
+    const entry: Entry = {
+      copy,
+      identity,
+      of,
+      uses: 0,
+      ready: Promise.resolve(),
+      recent: [],
+      patched: new Set(),
+      waiting: new Set(),
+    };
     const newest = of && this.#newest.get(of.key);
     if (of !== undefined && (newest?.of?.version ?? 0) <= of.version) this.#newest.set(of.key, entry);
     return entry;
@@ -187,7 +308,9 @@ export class TableCache {
 
   /** Evicts unused copies, least recently used first, until the cache is within its limit. */
   #release(released: Entry): void {
-    if (--released.uses > 0) return;
+    released.uses--;
+    for (const check of released.waiting) check();
+    if (released.uses > 0) return;
     if (released.identity === undefined) released.copy.drop();
     else released.copy.dropReplaced();
     let bytes = 0;
@@ -200,4 +323,36 @@ export class TableCache {
       entry.copy.drop();
     }
   }
+}
+
+/** Resolves once the condition holds after a release of the entry, or after a limited time. */
+function waitFor({ copy, waiting }: Entry, holds: () => boolean): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      waiting.delete(check);
+      resolve();
+    };
+    const check = () => holds() && end();
+    const timer = setTimeout(end, WAIT_MS + copy.bytes / COPIED_BYTES_PER_MS);
+    waiting.add(check);
+  });
+}
+
+async function committedValue(key: string, seen: TableVersion): Promise<TableValue | undefined> {
+  const batches = (await seen.committed())?.map(toRecordBatch);
+  if (batches === undefined || batches.length === 0) return undefined;
+  const { version } = seen;
+  return { schema: batches[0]!.schema, batches, identity: identityOf(key, version), of: { key, version } };
+}
+
+/** What turns the copy of a later version into the committed rows that the transaction sees. */
+async function undoingFor({ copy, recent }: Entry, seen: TableVersion): Promise<TableDifference | undefined> {
+  const changes = changesAfter(recent, seen.version);
+  if (changes === undefined) return undefined;
+  // The rows that are added again get ids which the transaction's own changes could not name.
+  const { updated = [], deleted = [] } = seen.own ?? {};
+  if ([...updated, ...deleted].some((position) => position >= changes[0]!.rowsBefore)) return undefined;
+  const batches = await seen.committed();
+  return batches && undoing(changes, batches.map(toRecordBatch), copy.rows);
 }

@@ -4,9 +4,10 @@ import type { Data, RecordBatch } from "@khonsu/core/apache-arrow";
 import type { TableDifference } from "@khonsu/core/tables";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
+import type { Patch } from "../engine/protocol.ts";
 import { interimValue, mayEqualOthers } from "../values/equal-values.ts";
 import type { Column } from "./columns.ts";
-import { engineColumns, PIECE_BYTES, piecesOf, selected } from "./engine-rows.ts";
+import { engineColumns, piecesOf, selected } from "./engine-rows.ts";
 
 /** After this many deletions a copy is rewritten, which frees their memory and speeds up scans. */
 const UNUSED_MAX = 4096;
@@ -23,10 +24,16 @@ export class TableCopy {
   /** The positions in the store's table, in the order of the copy. */
   columns: readonly number[] = [];
   bytes = 0;
+  /** The size of each column when it was loaded. */
+  #loadedBytes: ReadonlyMap<number, number> = new Map();
 
   constructor(engine: Engine, rows: number) {
     this.#engine = engine;
     this.#ids = new RowIds(rows);
+  }
+
+  get rows(): number {
+    return this.#ids.rows;
   }
 
   /** The table expression for FROM. */
@@ -45,11 +52,11 @@ export class TableCopy {
     if (missing.length === 0) return;
     const table = `t${++tables}`;
     await this.#exec(`CREATE TABLE ${this.#path(table)} (${engineColumns(columns, missing)})`);
-    let bytes = 0;
+    const bytes = missing.map(() => 0);
     try {
       for (const batch of batches)
         for (const piece of piecesOf(selected(batch, columns, missing))) {
-          bytes += piece.data.byteLength;
+          for (const [at, column] of piece.data.children.entries()) bytes[at]! += column.byteLength;
           await this.#engine.call("load", { table, rows: batchBytes(piece) });
         }
       if (this.#table === undefined) this.#table = table;
@@ -58,44 +65,94 @@ export class TableCopy {
       if (this.#table !== table) this.#drop(table);
     }
     this.columns = [...this.columns, ...missing];
-    this.bytes += bytes;
-  }
-
-  /** Whether `apply` can make this change. */
-  canApply({ rows, updated }: TableDifference, columns: readonly Column[]): boolean {
-    // The engine moves a row to the end when it updates a list in it.
-    const hasLists = this.columns.some((i) => /\[|MAP\(/.test(columns[i]!.type));
-    const isSkipped = (column: Data) =>
-      interimValue(column.type) === undefined && mayEqualOthers(column, updated.length);
-    const canUpdate = () => !hasLists && !this.columns.some((i) => isSkipped(rows.data.children[i]!));
-    return (updated.length === 0 || canUpdate()) && rows.data.byteLength <= PIECE_BYTES;
+    this.bytes += bytes.reduce((sum, each) => sum + each, 0);
+    this.#loadedBytes = new Map([...this.#loadedBytes, ...missing.map((i, at) => [i, bytes[at]!] as const)]);
   }
 
   /**
-   * Makes this the copy of a later version. No statement may be reading it. It is invalid after a failure.
+   * Makes this the copy of a later version. No statement may be reading it. It is invalid after a failure,
+   * and loses the columns that it cannot update.
    */
   async apply(difference: TableDifference, columns: readonly Column[]): Promise<void> {
-    if (!this.canApply(difference, columns)) throw new Error("The copy has got another column meanwhile");
-    const { rows, ...positions } = difference;
     const ids = this.#ids;
-    const [updated, deleted] = [ids.at(positions.updated), ids.at(positions.deleted)];
-    this.#ids = ids.after(deleted, rows.numRows - updated.length);
+    const [updated, deleted] = [ids.at(difference.updated), ids.at(difference.deleted)];
+    const { assigned, lost } = await this.#updatable(this.columns, updated, difference, columns);
+    await this.#dropColumns(lost);
+    this.#ids = ids.after(deleted, difference.rows.numRows - updated.length);
     if (this.#table === undefined) {
       this.#ids = new RowIds(this.#ids.rows);
       return;
     }
-    const own = selected(rows, columns, this.columns);
+    const own = selected(difference.rows, columns, this.columns);
     // A checkpoint lets the engine use the ids at the end again.
     const isEndUnused = ids.unused.at(-1) === ids.next - 1 || deleted.at(-1) === ids.next - 1;
     const lastId = isEndUnused && this.#ids.next > ids.next ? this.#ids.next - 1 : undefined;
-    await this.#engine.call("patch", { table: this.#table, updated, deleted, rows: batchBytes(own), lastId });
+    const rows = batchBytes(own);
+    await this.#engine.call("patch", { table: this.#table, updated, assigned, deleted, rows, lastId });
     this.bytes += own.data.byteLength;
     if (this.#ids.unused.length > UNUSED_MAX) await this.#rewrite(this.source);
+  }
+
+  /**
+   * The changes for one query, which the engine rolls back afterwards. The copy must have a column.
+   *
+   * @param differences the positions of each are those of the copy
+   * @returns undefined if a wanted column cannot be updated
+   */
+  async patchesFor(
+    differences: readonly TableDifference[],
+    columns: readonly Column[],
+    wanted: readonly number[],
+  ): Promise<Patch[] | undefined> {
+    const patches: Patch[] = [];
+    for (const difference of differences) {
+      const [updated, deleted] = [this.#ids.at(difference.updated), this.#ids.at(difference.deleted)];
+      const patch = { table: this.#table!, updated, deleted };
+      const rows = batchBytes(selected(difference.rows, columns, this.columns));
+      const { assigned, lost } = await this.#updatable(wanted, updated, difference, columns);
+      if (lost.length > 0) return undefined;
+      patches.push({ ...patch, assigned, rows });
+    }
+    return patches;
+  }
+
+  /**
+   * Sorts columns into those that the engine can update, by their names, and others that have changed. It
+   * moves a row to the end when it updates a list in it.
+   */
+  async #updatable(
+    positions: readonly number[],
+    ids: readonly number[],
+    { rows }: TableDifference,
+    columns: readonly Column[],
+  ): Promise<{ readonly assigned: readonly string[]; readonly lost: readonly number[] }> {
+    const isSkipped = (column: Data) =>
+      interimValue(column.type) === undefined && mayEqualOthers(column, ids.length);
+    const isFixed = (i: number) => /\[|MAP\(/.test(columns[i]!.type) || isSkipped(rows.data.children[i]!);
+    const fixed = ids.length === 0 ? [] : positions.filter(isFixed);
+    const assigned = positions.filter((i) => !fixed.includes(i)).map((i) => `c${i}`);
+    if (fixed.length === 0) return { assigned, lost: [] };
+    const request = { table: this.#table!, ids, rows: batchBytes(selected(rows, columns, fixed)) };
+    const changed = await this.#engine.call("compare", request);
+    return { assigned, lost: fixed.filter((i) => changed.includes(`c${i}`)) };
+  }
+
+  async #dropColumns(lost: readonly number[]): Promise<void> {
+    if (lost.length === 0) return;
+    this.columns = this.columns.filter((i) => !lost.includes(i));
+    if (this.columns.length > 0) {
+      for (const i of lost) await this.#exec(`ALTER TABLE ${this.source} DROP COLUMN c${i}`);
+    } else {
+      this.#drop(this.#table!);
+      this.#table = undefined;
+    }
+    for (const i of lost) this.bytes -= this.#loadedBytes.get(i) ?? 0;
   }
 
   /** Fills this copy, which is empty, from another one. */
   async copyFrom(other: TableCopy): Promise<void> {
     const { source, columns, bytes } = other;
+    this.#loadedBytes = other.#loadedBytes;
     this.#ids = new RowIds(other.#ids.rows);
     if (other.#table !== undefined) await this.#rewrite(source);
     [this.columns, this.bytes] = [columns, bytes];

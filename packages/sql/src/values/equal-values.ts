@@ -1,6 +1,6 @@
 /**
  * An UPDATE of DuckDB skips a new value that equals the old one, as -0 does 0, and 30 days do a month. The
- * copy of a table therefore assigns another value first, or is loaded again.
+ * copy of a table therefore assigns another value first, or loads the column again.
  */
 
 import { type Data, DataType } from "@khonsu/core/apache-arrow";

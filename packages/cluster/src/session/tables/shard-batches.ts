@@ -1,8 +1,18 @@
 /** The reads and writes of `BatchTable` in a transaction on a cluster. */
-import { type BatchAccess, batchOfProjected, definitionOf, writeRows } from "@khonsu/core/tables";
+import {
+  appendedDifference,
+  type BatchAccess,
+  batchOfProjected,
+  definitionOf,
+  type TableVersion,
+  writeRows,
+  writtenDifference,
+  writtenKeys,
+} from "@khonsu/core/tables";
 import { rowPolicy } from "@khonsu/core/transactions";
-import { concatWidening, type Rows } from "@khonsu/core/values";
+import { concatWidening, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
+import { mergeOf } from "../write-intent.ts";
 import { findRow } from "./find-row.ts";
 import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
@@ -13,6 +23,18 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
   const { operations } = state;
   const policy = rowPolicy(state.policy, undefined);
   const schemaOf = () => certainOwnMetadata(state, key)!.schema;
+  const find: BatchAccess["find"] = async (keyColumn, keys, isLookup) => {
+    const reads = keys.map((row) =>
+      operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row, isLookup)),
+    );
+    const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
+    // Under read committed the columns may change between two rows.
+    const parts = Map.groupBy(found, (row) => row!.schema);
+    const batches = Array.from(parts, ([schema, rows]) =>
+      batchOfProjected({ schema, rows: rows.map((row) => row!.cells!), sources: [] }),
+    );
+    return batches.length === 0 ? undefined : concatWidening(batches);
+  };
   return {
     defaultKey: policy.keyColumn,
     isLocal: false,
@@ -27,18 +49,7 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     noteHeadRead: () => {
       if (state.status === "open") state.tables.noteDefinitionRead(key);
     },
-    find: async (keyColumn, keys, isLookup) => {
-      const reads = keys.map((row) =>
-        operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row, isLookup)),
-      );
-      const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
-      // Under read committed the columns may change between two rows.
-      const parts = Map.groupBy(found, (row) => row!.schema);
-      const batches = Array.from(parts, ([schema, rows]) =>
-        batchOfProjected({ schema, rows: rows.map((row) => row!.cells!), sources: [] }),
-      );
-      return batches.length === 0 ? undefined : concatWidening(batches);
-    },
+    find,
     select: (keyColumn, query, isLookup) =>
       new TableOperation(state).finish((operation) => {
         const open = new ShardTable(operation, key, keyColumn, schemaOf());
@@ -51,13 +62,7 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
         const value = await state.value(key, true);
         if (definitionOf(value) !== undefined) (value as Rows).verify(key);
       }),
-    changesSince: (since) =>
-      operations.read(async () => {
-        // Under read committed a later write has to be based on the rows that were read (RW-11).
-        const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
-        const isRemote = state.writes.get(key) === undefined && state.consistency !== "available";
-        return isRemote && !needsRows ? state.tables.changesSince(key, since) : undefined;
-      }),
+    changesSince: (since) => changesSince(state, key, since, find),
     write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);
       const open = () => new ShardTable(new TableOperation(state), key, keyColumn, schema);
@@ -65,4 +70,36 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
       operations.write(() => state.tables.checking(key, write));
     },
   };
+}
+
+async function changesSince(
+  state: ClusterState,
+  key: string,
+  since: number | undefined,
+  find: BatchAccess["find"],
+): Promise<TableVersion | undefined> {
+  const found = await state.operations.read(async () => {
+    // Under read committed a later write has to be based on the rows that were read (RW-11).
+    const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
+    if (needsRows || state.consistency === "available") return undefined;
+    const written = state.writes.get(key);
+    if (written === undefined) return { seen: await state.tables.changesSince(key, since, []) };
+    const [steps, table] = [mergeOf(written.intent), state.tables.known(key)];
+    if (steps === undefined || table === undefined || written.uploaded !== undefined) return undefined;
+    const [appended, keys] = [appendedDifference(steps, table), writtenKeys(steps, table)];
+    if (appended === undefined && keys === undefined) return undefined;
+    written.isReadBack = true;
+    const revision = steps.onlyRows?.revision;
+    const isCurrent = () => state.writes.get(key)?.intent === steps && steps.onlyRows?.revision === revision;
+    const seen = await state.tables.changesSince(key, since, keys ?? []);
+    return { seen, own: { appended, keys, keyColumn: table.keyColumn!, isCurrent } };
+  });
+  if (found?.seen === undefined || found.own === undefined) return found?.seen;
+  const { positions, schema } = found.seen;
+  const { appended, isCurrent, keyColumn, keys } = found.own;
+  const findOwn = (some: readonly KeyValue[]) => find(keyColumn, some, true);
+  const own =
+    appended ?? (positions && (await writtenDifference(keys!, positions, { keyColumn, schema }, findOwn)));
+  // The program may have written the table meanwhile.
+  return own && isCurrent() ? { ...found.seen, own } : undefined;
 }

@@ -18,7 +18,7 @@ import {
   tableBy,
   withDefinition,
 } from "@khonsu/core/tables";
-import { type StoredValue, toBatch } from "@khonsu/core/values";
+import { chunksOf, type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import { TABLES_VERSION } from "../../shard/feature-versions.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
@@ -250,22 +250,35 @@ export class TableReads {
     return found?.count;
   }
 
-  /** As `BatchTable.changesSince`, for a key that the transaction has not written. */
-  async changesSince(key: string, since: number | undefined): Promise<TableVersion | undefined> {
+  /**
+   * As `BatchTable.changesSince`, without the transaction's writes.
+   *
+   * @param keys rows whose `positions` are wanted, by the key of the table. An earlier release gives none.
+   */
+  async changesSince(
+    key: string,
+    since: number | undefined,
+    keys: readonly KeyValue[],
+  ): Promise<(TableVersion & { readonly positions: readonly number[] | undefined }) | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
     const query = WHOLE_TABLE_QUERY;
     const { found, positions, version } = await this.#state.fetchRows({
       key,
-      keyColumn: "",
-      rows: [],
+      keyColumn: keys.length === 0 ? "" : this.seen(key)!.keyColumn!,
+      rows: keys,
       query,
       changedSince: since ?? 0,
     });
     if (found === undefined) return undefined;
     this.#state.reads.rows.addQuery(key, "", query);
     const rows = toBatch(decodeRows(found));
-    const [updated, deleted] = JSON.parse(positions ?? "[]") as readonly (readonly number[])[];
-    return { version, schema: rows.schema, difference: updated && deleted && { updated, deleted, rows } };
+    const [updated, deleted, ofKeys] = JSON.parse(positions ?? "[]") as (readonly number[] | null)[];
+    const committed = async () => {
+      const seen = await this.#state.committed(key, true);
+      return seen.version === version ? chunksOf(seen.value!) : undefined;
+    };
+    const difference = updated && deleted ? { updated, deleted, rows } : undefined;
+    return { version, schema: rows.schema, difference, committed, positions: ofKeys ?? undefined };
   }
 
   /** Whether the shard of `key` may have declared tables. @throws as `hasVersion` */

@@ -4,7 +4,15 @@ import { isKhonsuError } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { decodeQuery, differenceSince, hasRowInRange, type IndexRange, tableBy } from "@khonsu/core/tables";
+import {
+  decodeQuery,
+  differenceSince,
+  hasRowInRange,
+  type IndexRange,
+  isSameKeyName,
+  positionsOfRows,
+  tableBy,
+} from "@khonsu/core/tables";
 import { encodeBatches, type Rows } from "@khonsu/core/values";
 import { RowError } from "../row-error.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
@@ -66,12 +74,19 @@ export function findChanges(
   replica: object,
   value: ShardValue,
   version: VersionIdentity,
-  { key, changedSince }: RowsRead,
+  { key, keyColumn, changedSince, rows: keys }: RowsRead,
 ): Pick<FoundRows, "found" | "positions"> {
   try {
     const rows = value.decode();
     const difference = differenceSince(replica, key, rows, version, changedSince || undefined);
-    const positions = difference && JSON.stringify([difference.updated, difference.deleted]);
+    const lists: (readonly number[] | undefined)[] = [difference?.updated, difference?.deleted];
+    // The client has written these rows. A replica of an earlier release ignores them.
+    if (keys.length > 0 && isSameKeyName(value.keyColumn, keyColumn)) {
+      const table = tableBy(rows, keyColumn, key);
+      const rowIds = keys.map((each) => table.find(each, key));
+      lists.push(positionsOfRows(table.store(), rowIds));
+    }
+    const positions = lists.some((list) => list !== undefined) ? JSON.stringify(lists) : undefined;
     const found = difference === undefined ? encodedColumnsOf(rows.schema) : encodeBatches([difference.rows]);
     return { found, positions };
   } catch (error) {

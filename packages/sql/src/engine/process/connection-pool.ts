@@ -3,7 +3,7 @@
  * needs. These are created in a transaction that is rolled back, so that the next statement sees none of
  * them.
  */
-import duckdb, { type Connection } from "@duckdb/node-bindings";
+import duckdb, { type Connection, type PreparedStatement } from "@duckdb/node-bindings";
 import { quotedName } from "../../text/quote.ts";
 import type { Instance } from "./instance.ts";
 
@@ -11,6 +11,9 @@ export interface PooledConnection {
   readonly connection: Connection;
   /** The name of its database. */
   readonly catalog: string;
+  /** Running these costs half as much as parsing them again. */
+  readonly begin: PreparedStatement;
+  readonly rollback: PreparedStatement;
 }
 
 export class ConnectionPool {
@@ -66,6 +69,7 @@ export class ConnectionPool {
     const catalog = `khonsu:${++this.#count}`;
     const name = quotedName(catalog);
     await duckdb.query(connection, `ATTACH ':memory:' AS ${name}; USE ${name}`);
-    return { connection, catalog };
+    const begin = await duckdb.prepare(connection, "BEGIN");
+    return { connection, catalog, begin, rollback: await duckdb.prepare(connection, "ROLLBACK") };
   }
 }

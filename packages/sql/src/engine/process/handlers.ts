@@ -21,7 +21,7 @@ export const handlers: Handlers = {
   open: async ({ settings, catalog }) => {
     const instance = await openInstance(settings);
     const tables = await Tables.open(instance, catalog);
-    opened = { planner: await Planner.open(), tables, results: new Results(instance) };
+    opened = { planner: await Planner.open(), tables, results: new Results(instance, catalog) };
     return { version: instance.version };
   },
   plan: (request) => engine().planner.plan(request),
@@ -30,6 +30,7 @@ export const handlers: Handlers = {
   exec: ({ sql }) => engine().tables.exec(sql),
   load: ({ table, rows }) => engine().tables.load(table, rows),
   patch: (request) => engine().tables.patch(request),
+  compare: (request) => engine().tables.compare(request),
   run: (request, signal) => engine().results.run(request, signal),
   next: ({ result }, signal) => engine().results.next(result, signal),
   end: ({ result }) => engine().results.end(result),

@@ -3,17 +3,18 @@
 import duckdb, { type LogicalType, type PreparedStatement, type Result } from "@duckdb/node-bindings";
 import { concatBatches } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { uncheckedBatch } from "@khonsu/core/internal";
+import { memoize, uncheckedBatch } from "@khonsu/core/internal";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
 import { INLINE_TABLE, type Piece, type Requests, type Responses } from "../protocol.ts";
+import { append } from "./append-rows.ts";
 import { bindParameters } from "./bind-parameters.ts";
 import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault } from "./fault.ts";
 import type { Instance } from "./instance.ts";
+import { Patcher } from "./patcher.ts";
 import { QueryCache } from "./query-cache.ts";
 import { readVector } from "./read-vector.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
-import { append } from "./tables.ts";
 
 /** A piece of a result has at least this many rows, or bytes, unless it is the last one. */
 const PIECE_ROWS = 65_536;
@@ -37,16 +38,22 @@ export class Results {
   readonly #pool: ConnectionPool;
   readonly #cache = new QueryCache((pooled) => void this.#pool.remove(pooled).catch(() => {}));
   readonly #running = new Map<number, Running>();
+  readonly #patcherOf: (pooled: PooledConnection) => Patcher;
   #count = 0;
 
-  constructor(instance: Instance) {
+  /** @param catalog the database of the cached tables */
+  constructor(instance: Instance, catalog: string) {
     this.#pool = new ConnectionPool(instance);
+    this.#patcherOf = memoize(({ connection }: PooledConnection) => new Patcher(connection, catalog));
   }
 
   async run(request: Requests["run"], signal: AbortSignal): Promise<Responses["run"]> {
-    const { setup, text, definition, parameters, rows, fill } = request;
+    const { setup, text, definition, parameters, rows, fill, patches = [] } = request;
     const ready = definition === undefined ? this.#cache.take(setup, text) : undefined;
-    const isCached = ready !== undefined || (definition === undefined && this.#cache.isRepeated(setup, text));
+    // A transaction can write only one database, so the setup has to be committed before the patches.
+    const isCached =
+      ready !== undefined ||
+      (definition === undefined && (this.#cache.isRepeated(setup, text) || patches.length > 0));
     const pooled = ready?.pooled ?? (await this.#pool.take(setup));
     const { connection } = pooled;
     let isInTransaction = ready === undefined;
@@ -58,12 +65,13 @@ export class Results {
           await duckdb.execute_prepared(await duckdb.prepare(connection, definition));
         const prepared = ready?.text === text ? ready.prepared : await duckdb.prepare(connection, text);
         const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
-        if (isCached && (!isQuery || rows !== undefined || fill !== undefined)) {
-          await duckdb.query(connection, "BEGIN");
+        if (isCached && (!isQuery || rows !== undefined || fill !== undefined || patches.length > 0)) {
+          await duckdb.execute_prepared(pooled.begin);
           isInTransaction = true;
         }
         if (rows !== undefined) append(connection, pooled.catalog, INLINE_TABLE, batchFrom(rows));
         if (fill !== undefined) await duckdb.query(connection, fill);
+        for (const patch of patches) await this.#patcherOf(pooled).patch(patch);
         return { pooled, prepared, isCached, isInTransaction, ...(await start(prepared, parameters)) };
       });
       const piece = await interruptible(pooled, signal, () => pieceOf(running));
@@ -96,7 +104,7 @@ export class Results {
   /** Called after the last row. */
   async #finish({ isCached, isInTransaction, pooled, prepared }: Running, setup: string, text: string) {
     if (!isCached) return void this.#pool.release(pooled);
-    if (isInTransaction) await duckdb.query(pooled.connection, "ROLLBACK");
+    if (isInTransaction) await duckdb.execute_prepared(pooled.rollback);
     this.#cache.put({ setup, text, pooled, prepared });
   }
 
