@@ -4,7 +4,7 @@ import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import { featuresOf } from "./shard-features.ts";
 
 test("each feature begins at the version with which it was released", () => {
-  const added = [1, 2, 3, 4, 5, 6, 7].map((version) => {
+  const added = [1, 2, 3, 4, 5, 6, 7, 8].map((version) => {
     const [before, after] = [featuresOf(version - 1), featuresOf(version)];
     return (Object.keys(after) as (keyof typeof after)[]).filter((name) => after[name] && !before[name]);
   });
@@ -15,7 +15,8 @@ test("each feature begins at the version with which it was released", () => {
     ["ownKey"],
     ["records"],
     ["shortSchema", "lockReads"],
-    ["mixedRows", "omittedValues", "earlierCommits"],
+    ["mixedRows", "omittedValues"],
+    ["earlierCommits"],
   ]);
 });
 

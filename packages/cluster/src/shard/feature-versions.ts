@@ -4,7 +4,7 @@
  * meaning.
  *
  * Each feature has a constant, so that a comparison says what it is for. Features that were introduced
- * together share a number. A number never changes its meaning, and a release adds at most one.
+ * together share a number. A released number never gains a feature, since nodes already claim to know it.
  */
 
 /**
@@ -70,7 +70,7 @@ export const MIXED_ROWS_VERSION = 7;
 export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
 
 /** A node that knows this version tells a read which commits preceded its transaction (TX-60, TX-61). */
-export const EARLIER_COMMITS_VERSION = MIXED_ROWS_VERSION;
+export const EARLIER_COMMITS_VERSION = 8;
 
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = MIXED_ROWS_VERSION;
+export const LATEST_VERSION = EARLIER_COMMITS_VERSION;

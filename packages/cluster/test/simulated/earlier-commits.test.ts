@@ -189,7 +189,7 @@ test("`transact` sees an earlier commit in shards of an earlier release", () =>
       await commit(set(ODD, 1));
       expect(await own.transact((tx) => tx.read(EVEN).then(() => get(tx, ODD)), REPEATABLE)).toBe(1);
     },
-    { featureVersionOf: () => 6 },
+    { featureVersionOf: () => 7 },
   ));
 
 test.each(["repeatable-read", "serializable"] as const)(
