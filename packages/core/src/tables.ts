@@ -18,8 +18,8 @@ export {
   writeRows,
 } from "./row-api/batch-table.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
-export { columnsIn } from "./row-api/range-query.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
+export { columnsIn } from "./row-api/range-query.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {
