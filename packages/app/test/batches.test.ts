@@ -234,7 +234,10 @@ test("a batch that keeps conflicting is halved", async () => {
   await using subject = await embedded();
   const conflict: Body = async (context) => {
     await add(context, "bob", 1);
-    void subject.store.transact((tx) => tx.table("accounts", Account).upsert({ owner: "bob", balance: 0 }));
+    // Unlike `transact`, a manual commit does not let a transaction that keeps losing go first.
+    const rival = subject.store.begin({});
+    rival.table("accounts", Account).upsert({ owner: "bob", balance: 0 });
+    void rival.commit();
   };
   const { results } = await perform(subject, [increment, conflict, increment], { timeoutMs: 50_000 });
   expect(results).toEqual([1, "KHONSU_TIMEOUT", 2]);

@@ -72,3 +72,23 @@ test("a vector is loaded again only if it has changed, even to -0", async () => 
   expect([await column("v"), copies()]).toEqual(["0 8 2 3", 0]);
   expect(await column("e[2]")).toBe("0.0 -0.0 0.0 0.0");
 });
+
+test("own rows appear once although a query has two names for their table", async () => {
+  await run("create or replace table eu.t (id int primary key)");
+  await run("insert into eu.t values (1)");
+  await run("from eu.t");
+  await using tx = db.begin();
+  await run("insert into eu.t values (2)", undefined, { tx });
+  const text = 'select id from eu.t union all select id from "eu/t"';
+  expect(await run(text, undefined, { tx })).toHaveLength(4);
+});
+
+test("an own write counts although a later commit has stored the same value", async () => {
+  await run("create or replace table t (id int primary key, s struct(x double))");
+  await run("insert into t select range, {x: 1} from range(4)");
+  await column("s.x");
+  await using tx = db.begin({ isolation: "repeatable-read" });
+  await run("update t set s = {x: 0} where id = 0", undefined, { tx });
+  await run("update t set s = {x: 0} where id = 0");
+  expect([await column("s.x"), await column("s.x", { tx })]).toEqual(Array(2).fill("0.0 1.0 1.0 1.0"));
+});

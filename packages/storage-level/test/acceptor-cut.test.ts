@@ -88,6 +88,14 @@ test("a journal was cut if it lacks only the record for which it grew", async ()
   expect(await outcome(location, cutAt(ROOM_BYTES + 4096), false)).toBe("whole 8");
 });
 
+test("a growth that a crash has interrupted after its record is no cut", async () => {
+  const extent = await readFile(join((await crashed(8)).location, "EXTENT"));
+  await rm(root, { recursive: true });
+  const { ends, location } = await crashed(9);
+  await writeFile(join(location, "EXTENT"), extent);
+  expect(await outcome(location, cutAt(ends[9]!))).toBe("whole 9");
+});
+
 test("a torn last record, and the loss of unused bytes, are no cut", async () => {
   const { ends, location } = await crashed(3);
   expect(await outcome(location, zeroedFrom(ends[3]! - 100))).toBe("whole 2");

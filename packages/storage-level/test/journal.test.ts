@@ -19,6 +19,7 @@ import {
 import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type BatchOperation, LevelStorage } from "../src/index.ts";
+import { Journal, type JournalLimits } from "../src/journal/journal.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
 import { readJournal } from "../src/journal/read-journal.ts";
@@ -135,6 +136,22 @@ test("a store that lost one or both journal files is rejected, and so is a journ
   await written();
   for (const file of await readdir(location)) if (!file.startsWith("JOURNAL")) await rm(join(location, file));
   await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
+});
+
+test("records count although they follow a crash between a switch of files and its first record", async () => {
+  await mkdir(location);
+  const limits = { fileBytesMax: 100 } as JournalLimits;
+  const settle = async () => {};
+  const record = (byte: number) => [{ type: "put", key: Buffer.of(byte), value: Buffer.alloc(80) } as const];
+  const first = await Journal.create(location, limits);
+  for (const byte of [1, 2, 3]) await first.append(record(byte), 80, settle);
+  await first.close();
+  await writeFile(journal(), zeroed(await readFile(journal()), FILE_HEADER_BYTES));
+  const second = Journal.resume(location, (await readJournal(location))!, limits);
+  await second.clear(settle);
+  await second.append(record(4), 80, settle);
+  await second.close();
+  expect((await readJournal(location))!.records).toEqual([record(4)]);
 });
 
 test("a newer file that begins after the end of the older one is rejected", async () => {

@@ -51,6 +51,6 @@ test("the root and all packages have one version, which the changelogs begin wit
   expect(new Set(packages.map(({ manifest }) => manifest.version))).toEqual(new Set([root.version]));
   for (const directory of [ROOT, ...packages.map((each) => each.directory)]) {
     const changelog = readFileSync(join(directory, "CHANGELOG.md"), "utf8");
-    expect(/^## (.*)/m.exec(changelog)?.[1], directory).toBe(root.version);
+    expect(/^## (?!Unreleased)(.*)/m.exec(changelog)?.[1], directory).toBe(root.version);
   }
 });

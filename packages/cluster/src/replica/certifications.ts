@@ -9,7 +9,7 @@
  * migration of its keys to complete.
  */
 
-import { compareTransactionIds, TransactionMap } from "@khonsu/2pc";
+import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import type { ClaimRequest } from "../ports/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
@@ -63,6 +63,8 @@ interface PendingCertification {
   since: number;
   /** Undefined before the request is proposed, and once it has ended. */
   status: Promise<ShardStatus> | undefined;
+  /** Whether its result is computed before it is proposed. */
+  isComputedEarly?: boolean;
 }
 
 export class Certifications {
@@ -87,6 +89,15 @@ export class Certifications {
   /** See `RequestedClaims.waitForRelease`. */
   waitForClaimRelease(token: number): Promise<boolean> {
     return this.#requested.waitForRelease(token);
+  }
+
+  /**
+   * Resolves once a commit whose result this leader computes has ended. Other nodes take the silence for a
+   * failure, and their abort would overtake it (TB-17). Undefined if there is nothing to wait for.
+   */
+  whenComputed(id: TransactionId): Promise<unknown> | undefined {
+    const entry = this.#inProgress.get(id);
+    return entry?.isComputedEarly === true ? entry.status?.catch(() => {}) : undefined;
   }
 
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
@@ -165,6 +176,7 @@ export class Certifications {
     if (!consensus.status().isLeader || machine.statusOf(request.id).kind !== "unknown")
       return this.#build(request);
     entry.since = Number.POSITIVE_INFINITY;
+    entry.isComputedEarly = true;
     return earlyResults.before(request, () => {
       entry.since = runtime.now();
       return this.#admit(request);

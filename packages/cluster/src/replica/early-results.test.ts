@@ -9,10 +9,11 @@ import { change, merge, put, range, verdictOf, writeOf } from "../../test/table-
 import type { Consensus } from "../ports/consensus.ts";
 import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import type { KeyOperation, ShardTransaction } from "../shard/transaction.ts";
+import { HybridClock } from "../time/hybrid-clock.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
-import { Certifications } from "./certifications.ts";
 import { ShardLog } from "./shard-log.ts";
+import { DEFAULT_TIMEOUTS, ShardReplica } from "./shard-replica.ts";
 
 function seats(from: number, count: number, seatOf = (id: number): number => id): RecordBatch {
   const id = Int32Array.from({ length: count }, (_, i) => from + i);
@@ -26,7 +27,7 @@ class Shard {
   /** The pauses of the leader so far, and those for which its log has waited. */
   pauses = 0;
   logPauses = 0;
-  readonly #certifications: Certifications;
+  readonly #replica: ShardReplica;
   #entries = 0;
   #ids = 0;
   #applied: Promise<unknown> = Promise.resolve();
@@ -41,7 +42,9 @@ class Shard {
     const runtime = { now: () => (now += 10), schedule } as unknown as Runtime;
     this.leader = new ShardLog(0, vi.fn(), vi.fn(), runtime);
     const consensus = { status: () => ({ isLeader: true }), propose: this.propose } as unknown as Consensus;
-    this.#certifications = new Certifications({ log: this.leader, consensus, runtime, lockMs: 0 });
+    const [clock, callHome] = [new HybridClock(() => 1), vi.fn()];
+    const timeouts = DEFAULT_TIMEOUTS;
+    this.#replica = new ShardReplica({ log: this.leader, consensus, runtime, clock, callHome, timeouts });
   }
 
   readonly propose = (entry: Uint8Array): Promise<unknown> => {
@@ -62,7 +65,14 @@ class Shard {
     const request = { isolation: "serializable", supportsTables: true, ...times, ...parts, ...more } as const;
     const id = { birth: ++this.#ids, random: this.#ids, home: 0 };
     const commit = { kind: "commit", id, participants: [0], request, votes: undefined } as const;
-    return verdictOf(await this.#certifications.submit(commit));
+    return verdictOf((await this.#replica.participate(commit))!);
+  }
+
+  /** As the recovery of another node does to the last commit. */
+  async abort() {
+    const id = { birth: this.#ids, random: this.#ids, home: 0 };
+    const outcome = { kind: "aborted", reason: { kind: "recovery" } } as const;
+    return verdictOf((await this.#replica.participate({ kind: "decide", id, outcome }))!);
   }
 
   async afterPauses(count: number): Promise<void> {
@@ -123,6 +133,13 @@ test.for(CHANGES)("another table is written while %s is computed", async ([, ope
   expect(await large).toBe(verdict);
   expect(shard.logPauses).toBeLessThan(4);
   shard.expectSameRows();
+});
+
+test("an abort does not overtake a commit that is being computed", async () => {
+  const shard = await loaded();
+  const large = shard.commit(CHANGES[0][1]);
+  await shard.afterPauses(3);
+  expect([await shard.abort(), await large]).toEqual(["committed", "committed"]);
 });
 
 test.for(CHANGES)("a write of the table outdates the result of %s", async ([, operation, verdict]) => {

@@ -232,6 +232,8 @@ export class ShardReplica {
       this.#acknowledgements.note(request);
       return log.machine.statusOf(id);
     }
+    const computed = this.#certifications.whenComputed(id);
+    if (computed !== undefined) await computed;
     const applied = (await this.#propose(request)) as Applied | undefined;
     // A replica that received the command in another way has its result in the state.
     return applied?.status ?? log.machine.statusOf(id);

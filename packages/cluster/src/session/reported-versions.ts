@@ -8,7 +8,7 @@ import { memoize } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
-import { LATEST_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
+import { LATEST_VERSION, MERGE_VERSION, OMITTED_VALUES_VERSION } from "../shard/feature-versions.ts";
 import { within } from "../time/pause.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 
@@ -116,19 +116,19 @@ export async function callPassively(shards: ShardAccess, shard: number): Promise
   const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
   const response = await shards.ask(shard, request).catch(() => undefined);
   // An earlier version is not recorded, or else nothing might ever ask the shard to raise it.
-  if (response?.kind === "featureVersion" && response.version >= LATEST_VERSION) {
-    const version = Promise.resolve(LATEST_VERSION);
-    knownOf(shards).set(shard, { version, epoch: 0, until: 0, reported: LATEST_VERSION });
+  if (response?.kind === "featureVersion" && response.version >= OMITTED_VALUES_VERSION) {
+    const reported = Math.max(reportedVersion(shards, shard), Math.min(response.version, LATEST_VERSION));
+    knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
   }
   return response;
 }
 
 /**
- * Learns whether a shard already has the latest version. Only a client's first probe is worth waiting for, so
+ * Learns whether a shard already omits large values. Only a client's first probe is worth waiting for, so
  * it returns a promise only while that one runs.
  */
 export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
-  if (reportedVersion(shards, shard) >= LATEST_VERSION) return undefined;
+  if (reportedVersion(shards, shard) >= OMITTED_VALUES_VERSION) return undefined;
   const last = probesOf(shards).get(shard);
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };

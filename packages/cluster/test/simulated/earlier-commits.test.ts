@@ -192,6 +192,19 @@ test("`transact` sees an earlier commit in shards of an earlier release", () =>
     { featureVersionOf: () => 7 },
   ));
 
+test("`begin` reads absent keys in shards of an earlier release whose clocks differ", () =>
+  inScene(
+    async ({ own, commit }) => {
+      for (const key of [ODD, EVEN]) {
+        await commit((tx) => tx.ensure(`${key}-other`));
+        await using tx = own.begin(REPEATABLE);
+        await Promise.all([tx.read(EVEN), tx.read(ODD)]);
+        expect(await scanKeys(tx)).toHaveLength(2);
+      }
+    },
+    { featureVersionOf: () => 7 },
+  ));
+
 test.each(["repeatable-read", "serializable"] as const)(
   "one shard costs no further request: %s",
   (isolation) =>

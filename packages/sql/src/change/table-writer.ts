@@ -28,6 +28,7 @@ import {
   narrowed,
   toRecordBatch,
 } from "@khonsu/core/values";
+import { verify } from "../definition/find-table.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { needsKey } from "../text/check-statement.ts";
@@ -109,7 +110,7 @@ export class TableWriter {
   async upsert(rows: RecordBatch): Promise<void> {
     const [key] = this.shape.constraints;
     if (key === undefined) {
-      const { tx, isImplicit } = this.#snapshot;
+      const { tx } = this.#snapshot;
       await tx.has(this.#key);
       const keyColumn = this.#inferredKey();
       if (this.shape.schemaOfRows.metadata.has(NO_KEY) && keyColumn === undefined)
@@ -117,7 +118,7 @@ export class TableWriter {
       const steps = [
         () => tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn }),
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
-        () => !isImplicit && this.shape.metadata?.keyColumn === undefined && tx.has(this.#key),
+        () => this.shape.metadata?.keyColumn === undefined && verify(this.#snapshot, this.#key),
       ];
       return this.#apply([], () => atomically(tx, steps));
     }

@@ -66,7 +66,7 @@ export async function openInputs(
       const { columns, needed } = table;
       const lease = given
         ? await cache.leaseOnce(given, columns, needed)
-        : await leaseAll(cache, snapshot, table, isQuery);
+        : await leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables));
       if (lease === undefined) {
         release();
         return undefined;
@@ -82,6 +82,11 @@ export async function openInputs(
     release();
     throw error;
   }
+}
+
+/** Each name of a key has its own lease, and their patches would change the same copy twice (SQ-15). */
+function hasOneName(table: PlannedTable, tables: readonly PlannedTable[]): boolean {
+  return tables.every((other) => other === table || other.ref.key !== table.ref.key);
 }
 
 async function leaseAll(

@@ -110,7 +110,10 @@ export class TableCopy {
       const patch = { table: this.#table!, updated, deleted };
       const rows = batchBytes(selected(difference.rows, columns, this.columns));
       const { assigned, lost } = await this.#updatable(wanted, updated, difference, columns);
-      if (lost.length > 0) return undefined;
+      // The other columns were compared with the copy as it is before the earlier patches.
+      const isStale = (earlier: Patch) =>
+        earlier.updated.length > 0 && earlier.assigned.some((name) => !assigned.includes(name));
+      if (lost.length > 0 || patches.some(isStale)) return undefined;
       patches.push({ ...patch, assigned, rows });
     }
     return patches;

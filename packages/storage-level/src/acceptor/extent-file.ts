@@ -29,8 +29,8 @@ export async function isCut(location: string, contents: JournalContents): Promis
   const known = await readExtent(location);
   // A single unreadable record counts as torn, as in a store (SF-10).
   if (next + 1 < known.next) return true;
-  // Earlier releases record no size, but their files also grow in whole steps.
-  const size = Math.max(known.sizes[newest], Math.ceil(end / ROOM_BYTES) * ROOM_BYTES);
+  // Earlier releases record no size, but their files also grow in whole steps, unless a crash interrupts one.
+  const size = known === UNKNOWN ? Math.ceil(end / ROOM_BYTES) * ROOM_BYTES : known.sizes[newest];
   return end + rest.byteLength < size && mayBeginRecord(rest, next);
 }
 

@@ -41,7 +41,8 @@ export async function readJournal(location: string): Promise<JournalContents | u
     if (files.some(hasRecords)) throw damaged(location, "a file is lost, or its header cannot be read");
     return undefined;
   }
-  const newest = a.first > b.first ? 0 : 1;
+  // After a crash at a switch of files, the empty one has the same first number as its successor.
+  const newest = (a.first - b.first || a.settled - b.settled) > 0 ? 0 : 1;
   const [older, newer] = newest === 0 ? [b, a] : [a, b];
   const records: BatchOperation[][] = [];
   if (older.first < newer.first && newer.settled < newer.first) {

@@ -67,7 +67,10 @@ export class CurrentSnapshot {
       else if (earliestOf(response) <= tx.snapshot!) break;
       else if (!(await this.advanceTo(earliestOf(response)))) {
         if (tx.isManaged || ++failures === CHECKS_MAX) throw missedCommit();
-        response = await this.#check(part, request, await this.knowsHistory(part.shard));
+        // A shard that knows no history cannot advance either, so the snapshot is all that it can serve.
+        response = await ((await this.knowsHistory(part.shard))
+          ? this.#check(part, request, true)
+          : tx.read(part, request, tx.readTime()));
       }
     }
     this.#hasServed = true;

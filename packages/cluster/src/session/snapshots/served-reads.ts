@@ -30,9 +30,10 @@ export class ServedReads {
     for (const { key } of entries) reads.keys.add(key);
     for (const { covered } of ranges) reads.ranges.push(covered);
     for (const { key, keyColumn, query, rows: keys } of rows) {
+      // The keys beside a range only ask for their positions, and a shard would check nothing but them.
       reads.rowCount += keys.length || 1;
       if (reads.rowCount > READS_MAX) reads.keys.add(key);
-      else reads.rows.push({ key, keyColumn, query, rows: keys });
+      else reads.rows.push({ key, keyColumn, query, rows: query ? [] : keys });
     }
   }
 
