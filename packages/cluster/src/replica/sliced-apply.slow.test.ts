@@ -397,8 +397,8 @@ test.each([
   const counted = vi.spyOn(sliced, "prepare").mockImplementationOnce(async (entry) => {
     cell.mockClear();
     await ShardLog.prototype.prepare.call(sliced, entry);
-    const isBuiltAgain = during.kind === "put" || verdict !== "committed";
-    expect(cell.mock.calls.length > 1000).toBe(isBuiltAgain);
+    // Only the tree reads cells, and a duplicate is found before that is built.
+    expect(cell.mock.calls.length > 1000).toBe(during.kind === "put");
     cell.mockRestore();
   });
   expect((await replicas.commit(DEFINE))[0]).toBe(verdict);

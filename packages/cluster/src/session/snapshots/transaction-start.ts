@@ -6,11 +6,17 @@ import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { Part } from "../parts.ts";
 
+interface Limit {
+  /** It holds for the keys that the shard had then. */
+  readonly part: Part;
+  readonly limit: CommitTimestamp;
+}
+
 export class TransactionStart {
   readonly #runtime: Runtime;
   readonly #begunAt: number;
-  /** By shard. A key migration brings the commits of another one, so a limit holds for one epoch. */
-  #limits: Map<number, { readonly epoch: number; readonly limit: CommitTimestamp }> | undefined = undefined;
+  /** By shard. */
+  #limits: Map<number, Limit> | undefined = undefined;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -22,9 +28,27 @@ export class TransactionStart {
   }
 
   /** The shard's earlier commits are at or below this. Undefined if it has not reported that yet. */
-  limitOf({ epoch = 0, shard }: Part): CommitTimestamp | undefined {
+  limitOf(part: Part): CommitTimestamp | undefined {
+    return this.#limitIn(part.shard, part.epoch) ?? this.#limitBeforeMigration(part);
+  }
+
+  #limitIn(shard: number, epoch = 0): CommitTimestamp | undefined {
     const known = this.#limits?.get(shard);
-    return known?.epoch === epoch ? known.limit : undefined;
+    return known !== undefined && (known.part.epoch ?? 0) === epoch ? known.limit : undefined;
+  }
+
+  /** Keys keep their timestamps when they move, whereas their new shard counts all its commits as earlier. */
+  #limitBeforeMigration({ keys, shard }: Part): CommitTimestamp | undefined {
+    if (keys === undefined) return undefined;
+    for (const { part } of this.#limits?.values() ?? []) {
+      const before = part.keys;
+      if (before === undefined || before.migrations.length >= keys.migrations.length) continue;
+      const owners = [...before.ownersOf(keys.spansOf(shard)).keys()];
+      const limits = owners.map((owner) => this.#limitIn(owner, before.epochOf(owner)));
+      if (limits.length > 0 && !limits.includes(undefined))
+        return Math.max(...(limits as number[])) as CommitTimestamp;
+    }
+    return undefined;
   }
 
   isIncluded(part: Part, snapshot: CommitTimestamp): boolean {
@@ -32,8 +56,7 @@ export class TransactionStart {
   }
 
   noteLimit(part: Part, limit: CommitTimestamp): void {
-    const { epoch = 0, shard } = part;
     if (this.isIncluded(part, limit)) return;
-    this.#limits = (this.#limits ?? new Map()).set(shard, { epoch, limit });
+    this.#limits = (this.#limits ?? new Map()).set(part.shard, { part, limit });
   }
 }

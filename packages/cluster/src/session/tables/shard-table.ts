@@ -312,11 +312,9 @@ export class ShardTable implements TableAccess {
   #fetchRange(query: IndexQuery, buffer: ClientRows | undefined): FetchedRange | undefined {
     const { definition, keyColumn, primary } = this.table;
     const changes = buffer?.rows.length ?? 0;
-    for (
-      let extra = Math.min(changes, EXTRA_ROWS_MIN);
-      ;
-      extra = Math.min(changes, extra * EXTRA_ROWS_GROWTH)
-    ) {
+    // Each further request fetches the whole limit again.
+    const least = Math.max(EXTRA_ROWS_MIN, Math.ceil(query.limit / ROWS_PER_LOOKUP));
+    for (let extra = Math.min(changes, least); ; extra = Math.min(changes, extra * EXTRA_ROWS_GROWTH)) {
       const wider = { ...query, limit: query.limit + extra };
       const fetched = this.#operation.awaited(encodeQuery(wider), () =>
         this.#state.tables.range(this.#name, keyColumn, wider, false),
