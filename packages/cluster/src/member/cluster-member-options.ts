@@ -45,7 +45,7 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * durable. `isEnded` means that the group has been dissolved on all nodes.
    */
   readonly dropConsensus: (group: number, isEnded?: boolean) => Promise<void>;
-  /** Default: logs that have stopped wait for a restart of the node. */
+  /** Default: logs that have stopped wait for a restart of the node. @internal */
   readonly logRecovery?: LogRecovery | undefined;
   /** Receives the error if a replica cannot be opened or deleted. The node retries. */
   readonly onProblem?: ((group: number, error: unknown) => void) | undefined;

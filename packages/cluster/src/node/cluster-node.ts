@@ -52,7 +52,11 @@ export interface ClusterNodeOptions {
   readonly uploads?: Partial<UploadLimits>;
   /** Whether the node can apply a large entry. If not, the transaction is refused. Default: it always can. */
   readonly hasMemoryFor?: (estimate: MemoryEstimate) => boolean;
-  /** A shard refuses new data unless a majority of its replicas has room. Default: this node always has. */
+  /**
+   * A shard refuses new data unless a majority of its replicas has room. Default: this node always has.
+   *
+   * @internal
+   */
   readonly measureShortage?: MeasureShortage | undefined;
   /**
    * The highest feature version that the node knows. Default: the highest of this code. Upgrade tests set a

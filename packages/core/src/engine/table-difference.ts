@@ -57,7 +57,7 @@ export function differenceOfRows(
   return { updated, deleted, rows: rows.batchOfRows(present.map((rowId) => rows.row(rowId))) };
 }
 
-/** The position of each row among all rows. The id -1 stands for an absent row, and gives -1. */
+/** The position of each row among all rows. The id -1 stands for an absent row, and gives -1. @internal */
 export function positionsOfRows(rows: RowStore, rowIds: readonly number[]): number[] {
   const ascending = rowIds.filter((rowId) => rowId >= 0).sort((a, b) => a - b);
   const byId = new Map(positionsOf(rows, ascending).map((position, i) => [ascending[i]!, position]));

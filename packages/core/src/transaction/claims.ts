@@ -15,7 +15,7 @@ export interface Claim {
   readonly scope: ClaimScope;
   /** An older claim has a smaller one. */
   readonly number: number;
-  readonly released: PromiseWithResolvers<void>;
+  readonly released: { readonly promise: Promise<void>; resolve(): void };
 }
 
 /** The writers in other threads, which see no claims of this one. */
@@ -32,7 +32,7 @@ export class Claims {
   size = 0;
 
   add(scope: ClaimScope): Claim {
-    const claim: Claim = { scope, number: ++this.#lastNumber, released: Promise.withResolvers() };
+    const claim: Claim = { scope, number: ++this.#lastNumber, released: Promise.withResolvers<void>() };
     const rows = this.#queues.get(scope.key) ?? new Map<string | undefined, Claim[]>();
     const queue = rows.get(scope.row) ?? [];
     queue.push(claim);
