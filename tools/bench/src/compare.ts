@@ -87,7 +87,7 @@ async function compareCase(
 ): Promise<MeasuredRow[]> {
   const subjects: Measured[] = [];
   for (const subject of each.subjects) {
-    const prepared = await prepare(subject, progress);
+    const prepared = await ifAvailable(subject.name, () => subject.prepare(), progress);
     if (prepared === undefined) continue;
     subjects.push({ subject, prepared, rates: [], latencies: [] });
   }
@@ -106,12 +106,17 @@ async function compareCase(
   return subjects.map((measured) => toRow(suite, each, measured, first));
 }
 
-async function prepare(subject: Subject, progress: Progress): Promise<Prepared | undefined> {
+/** Opens a subject or a peer. If it is `Unavailable`, this says so and returns undefined. */
+export async function ifAvailable<T>(
+  name: string,
+  open: () => Promise<T> | T,
+  progress: Progress,
+): Promise<T | undefined> {
   try {
-    return await subject.prepare();
+    return await open();
   } catch (error) {
     if (!(error instanceof Unavailable)) throw error;
-    progress.note(`skipped ${subject.name}: ${error.message}`);
+    progress.note(`skipped ${name}: ${error.message}`);
     return undefined;
   }
 }

@@ -3,7 +3,8 @@ import { type ConnectedApp, connectApp } from "@khonsu/app/client";
 import { Prng } from "@khonsu/testkit/simulator";
 import { Zipf } from "@khonsu/testkit/workloads";
 import { replyToParent } from "../child.ts";
-import { ACCOUNTS, OPENING_BALANCE, type Transfers } from "./accounts.ts";
+import type { TimedRun } from "../timed.ts";
+import { ACCOUNTS, OPENING_BALANCE } from "./accounts.ts";
 import type bank from "./bank-app.ts";
 
 export type ToCallers =
@@ -15,7 +16,7 @@ export type ToCallers =
   /** Fails unless the accounts still hold their total. */
   | { readonly kind: "audit" | "close" };
 
-export interface Transferred extends Transfers {
+export interface Transferred extends TimedRun {
   readonly kind: "transferred";
   readonly cpuSeconds: number;
   /** The messages that the callers have sent. */

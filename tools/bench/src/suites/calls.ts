@@ -2,12 +2,11 @@
  * Durable transfers between accounts, as calls of a function over loopback, beside a PL/pgSQL function. Each
  * round of each subject lasts for the same time. Khonsu's calls have ids, so it also stores their outcomes.
  */
-import type { Transfers } from "../calls/accounts.ts";
 import { KhonsuBank, type KhonsuTransfers } from "../calls/khonsu-bank.ts";
 import { PostgresBank } from "../calls/postgres-bank.ts";
-import { type BenchCase, compare, type Subject, Unavailable } from "../compare.ts";
-import type { Progress } from "../progress.ts";
+import { type BenchCase, compare, ifAvailable, type Subject } from "../compare.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
+import { timed } from "../timed.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const FULL = { rounds: 5, seconds: 2, warmSeconds: 6, clientCounts: [2, 4, 8, 16, 32, 64, 128] };
@@ -24,7 +23,7 @@ const SUBSCRIBERS = 1000;
 
 export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const plan = quick ? QUICK : FULL;
-  await using postgres = await openPostgres(progress);
+  await using postgres = await ifAvailable("PostgreSQL", PostgresBank.open, progress);
   const peers = new Map<number, Subject[]>();
   for (const [, skew] of SKEWS) peers.set(skew, postgres ? [await bestOf(postgres, skew, plan)] : []);
   const rows: MeasuredRow[] = [];
@@ -65,16 +64,6 @@ export async function calls({ quick, progress }: SuiteOptions): Promise<SuiteRes
   return { rows, details: [...cpuTimes, ...loneCalls, ...reruns], notes };
 }
 
-async function openPostgres(progress: Progress): Promise<PostgresBank | undefined> {
-  try {
-    return await PostgresBank.open();
-  } catch (error) {
-    if (!(error instanceof Unavailable)) throw error;
-    progress.note(`skipped PostgreSQL: ${error.message}`);
-    return undefined;
-  }
-}
-
 async function bestOf(postgres: PostgresBank, skew: number, plan: Plan): Promise<Subject> {
   let best = { clients: plan.clientCounts[0]!, rate: 0 };
   for (const clients of plan.clientCounts) {
@@ -86,30 +75,6 @@ async function bestOf(postgres: PostgresBank, skew: number, plan: Plan): Promise
   return timed(name, { ...plan, warmSeconds: 0 }, [], (seconds) =>
     postgres.transfer(seconds, best.clients, skew),
   );
-}
-
-/**
- * A round is one operation for `compare`, and its clock advances by the mean time between transfers.
- * @param runs receives the measured rounds
- */
-function timed<T extends Transfers>(
-  name: string,
-  { seconds, warmSeconds }: Plan,
-  runs: T[],
-  transfer: (seconds: number) => Promise<T>,
-): Subject {
-  let nowMs = 0;
-  const prepared = {
-    now: () => nowMs,
-    warm: async () => void (warmSeconds > 0 && (await transfer(warmSeconds))),
-    async run(_: number, latencies: number[]) {
-      const ran = await transfer(seconds);
-      runs.push(ran);
-      nowMs += (ran.seconds * 1000) / ran.count;
-      for (const latency of ran.latencies) latencies.push(latency);
-    },
-  };
-  return { name, prepare: () => prepared };
 }
 
 function sumOf(
