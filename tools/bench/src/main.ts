@@ -14,17 +14,19 @@ import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
 import { CLUSTER_GROUPS } from "./suites/cluster.ts";
 import { suites } from "./suites/index.ts";
 import { LOAD_GROUPS } from "./suites/load.ts";
+import { ORDER_GROUPS } from "./suites/orders.ts";
 import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
-import type { Suite } from "./suites/suite.ts";
+import type { OrdersOptions, Suite } from "./suites/suite.ts";
 
 /** The suites that take `--only` and `--rows`. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   rows: ROW_GROUPS,
   load: LOAD_GROUPS,
   cluster: CLUSTER_GROUPS,
+  orders: ORDER_GROUPS,
 };
 
-interface BenchOptions {
+interface BenchOptions extends OrdersOptions {
   readonly json?: string;
   readonly quick?: boolean;
   readonly docs?: string;
@@ -56,7 +58,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--docs <directory>",
-      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick, --only or --rows)",
+      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick, --only, --rows or --warehouses)",
     ),
   )
   .addOption(new Option("--quick", "run fewer rounds and operations; the figures are only indicative"))
@@ -67,11 +69,30 @@ const program = new Command("bench")
     ).argParser(count),
   )
   .addOption(
-    new Option("--only <group>", "rows, load, cluster: run one group of workloads").choices(
+    new Option("--only <group>", "rows, load, cluster, orders: run one group of workloads").choices(
       Object.values(GROUPS).flat(),
     ),
   )
-  .addOption(new Option("--rows <count>", "rows, load, cluster: the size of the tables").argParser(tableSize))
+  .addOption(
+    new Option(
+      "--rows <count>",
+      "rows, load, cluster: the size of the tables; orders: the number of items",
+    ).argParser(tableSize),
+  )
+  .addOption(
+    new Option("--warehouses <count>", "orders: the number of warehouses (default: 2)").argParser(count),
+  )
+  .addOption(
+    new Option(
+      "--sweep",
+      "orders: plot throughput against latency for 1 to 128 callers of one node",
+    ).conflicts(["only", "soak"]),
+  )
+  .addOption(
+    new Option("--soak <minutes>", "orders: run one node for this long, and print its speed, rows and memory")
+      .argParser(count)
+      .conflicts("only"),
+  )
   .addOption(
     new Option(
       "--minutes <count>",
@@ -105,18 +126,22 @@ async function run(name: string | undefined, options: BenchOptions): Promise<voi
   else if (json !== undefined) await writeFile(json, text);
   if (kills !== undefined && !chosen.some(([suite]) => suite === "failover"))
     console.error("--kills applies only to failover");
+  if (ordersWordsOf(options).length > 0 && !chosen.some(([suite]) => suite === "orders"))
+    console.error("--warehouses, --sweep and --soak apply only to orders");
 }
 
 /** Runs a suite. If it fails, the others still run, and the exit code reports the failure. */
 async function runSuite(suite: string, { measure }: Suite, options: BenchOptions): Promise<Row[]> {
-  const { json, quick = false, docs, kills, only, rows } = options;
+  const { json, quick = false, docs, kills, only, rows, warehouses, sweep, soak } = options;
   using progress = new BarProgress();
   const loadSince = await watchLoad();
   try {
-    const result = await measure({ quick, progress, kills, only, rows });
+    const result = await measure({ quick, progress, kills, only, rows, warehouses, sweep, soak });
     const from = await provenance(commandOf(suite, options), await loadSince());
     if (json !== "-") print(suite, result, from);
-    const isPartial = suite in GROUPS && (only !== undefined || rows !== undefined);
+    const isPartial =
+      (suite in GROUPS && (only !== undefined || rows !== undefined)) ||
+      (suite === "orders" && warehouses !== undefined);
     const directory = docs ?? (quick || isPartial ? undefined : DOCS);
     if (directory !== undefined) await keep(directory, suite, result, from);
     return result.rows.map(jsonRow);
@@ -128,13 +153,23 @@ async function runSuite(suite: string, { measure }: Suite, options: BenchOptions
 }
 
 /** The command that measures only this suite, with the options that apply to it. */
-function commandOf(suite: string, { quick, kills, only, rows }: BenchOptions): string {
+function commandOf(suite: string, options: BenchOptions): string {
+  const { quick, kills, only, rows } = options;
   const words = ["npx -y pnpm@12 bench", suite];
   if (quick) words.push("--quick");
   if (kills !== undefined && suite === "failover") words.push("--kills", String(kills));
   if (only !== undefined && suite in GROUPS) words.push("--only", only);
   if (rows !== undefined && suite in GROUPS) words.push("--rows", String(rows));
+  if (suite === "orders") words.push(...ordersWordsOf(options));
   return words.join(" ");
+}
+
+function ordersWordsOf({ warehouses, sweep, soak }: OrdersOptions): string[] {
+  const words: string[] = [];
+  if (warehouses !== undefined) words.push("--warehouses", String(warehouses));
+  if (sweep) words.push("--sweep");
+  if (soak !== undefined) words.push("--soak", String(soak));
+  return words;
 }
 
 function print(suite: string, { rows, details }: SuiteResult, { machine, versions }: Provenance): void {

@@ -12,14 +12,14 @@ import type { MeasuredRow, Overview } from "./row.ts";
 
 use([BarChart, GridComponent, MarkLineComponent, TitleComponent, SVGRenderer]);
 
-const WIDTH = 960;
+export const WIDTH = 960;
 const LEFT = 330;
 const RIGHT = 240;
 const TOP = 84;
 const BAR = 22;
 const PANEL_HEAD = 34;
-const OURS = "#c8782a";
-const PEER = "#8f979e";
+export const OURS = "#c8782a";
+export const PEER = "#8f979e";
 
 interface Panel {
   readonly name: string;
@@ -62,7 +62,7 @@ export function overviewOf({ title, rows }: Overview, from: Provenance): string 
   return render(options, TOP + (rows.length + 2) * BAR, title);
 }
 
-function render(options: EChartsCoreOption, height: number, title: string): string {
+export function render(options: EChartsCoreOption, height: number, title: string): string {
   const chart = init(null, null, { renderer: "svg", ssr: true, width: WIDTH, height });
   try {
     chart.setOption({ animation: false, backgroundColor: "#ffffff", ...options });
@@ -147,7 +147,7 @@ export function count(value: number): string {
  * The common parts of all charts: a heading that states where the figures come from, and SVG text that does
  * not vary between runs.
  */
-function heading(text: string, { command, machine, versions, date, load }: Provenance) {
+export function heading(text: string, { command, machine, versions, date, load }: Provenance) {
   const subtext = `${command} · ${date} · ${machine} · ${load.text}\n${versions.join(" · ")}`;
   return {
     text,

@@ -3,6 +3,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { chartOf, count, overviewOf } from "./chart.ts";
+import { curvesOf } from "./curves.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "./row.ts";
 
@@ -74,12 +75,10 @@ export async function keep(
   from: Provenance,
 ): Promise<void> {
   await mkdir(directory, { recursive: true });
-  if (result.rows.length > 0)
-    await writeFile(join(directory, `${suite}.svg`), chartOf(suite, result.rows, from));
+  const path = join(directory, result.variant === undefined ? suite : `${suite}-${result.variant}`);
+  if (result.curves !== undefined) await writeFile(`${path}.svg`, curvesOf(result.curves, from));
+  else if (result.rows.length > 0) await writeFile(`${path}.svg`, chartOf(suite, result.rows, from));
   if (result.overview !== undefined)
-    await writeFile(join(directory, `${suite}-overview.svg`), overviewOf(result.overview, from));
-  await writeFile(
-    join(directory, `${suite}.json`),
-    `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`,
-  );
+    await writeFile(`${path}-overview.svg`, overviewOf(result.overview, from));
+  await writeFile(`${path}.json`, `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`);
 }

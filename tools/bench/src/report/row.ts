@@ -31,12 +31,22 @@ export interface Overview {
   readonly rows: readonly Pick<Row, "case" | "ratio_to_khonsu">[];
 }
 
+/** Throughput against latency: one curve per subject, through its points in their order. */
+export interface Curves {
+  readonly title: string;
+  readonly points: readonly (Row & { readonly label: string })[];
+}
+
 export interface SuiteResult {
   readonly rows: readonly MeasuredRow[];
   readonly details: readonly Detail[];
   /** Sentences that a reader needs to understand the page's figures. */
   readonly notes?: readonly string[] | undefined;
   readonly overview?: Overview | undefined;
+  /** Drawn instead of the bars of the rows. */
+  readonly curves?: Curves | undefined;
+  /** Ends the names of the files, so that a special run does not replace the suite's usual results. */
+  readonly variant?: string | undefined;
 }
 
 /** The row without its spread: exactly the fields of the JSON file, in their order. */

@@ -9,6 +9,7 @@ import { files } from "./files.ts";
 import { flight } from "./flight.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
+import { minutesOfOrders, orders } from "./orders.ts";
 import { rows } from "./rows.ts";
 import { scaling } from "./scaling.ts";
 import { split, splitKeys } from "./split.ts";
@@ -41,6 +42,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   sql: suite(sql, 8, 2),
   flight: suite(flight, 3, 1),
   smallbank: suite(smallBank, 7, 3),
+  orders: { measure: orders, minutes: minutesOfOrders },
   ycsb: suite(ycsb, 12, 5),
   cluster: suite(cluster, 20, 4.5),
   split: suite(split, 5, 1),

@@ -2,12 +2,22 @@
 import type { Progress } from "../progress.ts";
 import type { SuiteResult } from "../report/row.ts";
 
-export interface SuiteOptions {
+/** The options of the suite `orders`. */
+export interface OrdersOptions {
+  /** Default: 2. */
+  readonly warehouses?: number | undefined;
+  /** Measures one node with more and more callers, instead of the groups. */
+  readonly sweep?: boolean | undefined;
+  /** Runs one node for this many minutes, instead of the groups. */
+  readonly soak?: number | undefined;
+}
+
+export interface SuiteOptions extends OrdersOptions {
   /** Runs fewer rounds and operations. The figures are a rough indication and not for publication. */
   readonly quick: boolean;
   /** How many times `failover` kills each leader. Default: 100, or 5 if quick. */
   readonly kills?: number | undefined;
-  /** The group of workloads that `rows`, `load` or `cluster` runs. Default: all. */
+  /** The group of workloads that `rows`, `load`, `cluster` or `orders` runs. Default: all. */
   readonly only?: string | undefined;
   /** The size of the tables of these suites. */
   readonly rows?: number | undefined;
@@ -16,7 +26,7 @@ export interface SuiteOptions {
 
 export type Measure = (options: SuiteOptions) => Promise<SuiteResult>;
 
-export interface PlanOptions {
+export interface PlanOptions extends OrdersOptions {
   readonly quick?: boolean | undefined;
   readonly kills?: number | undefined;
 }
