@@ -26,7 +26,13 @@ export {
 } from "./arrow/text-types.ts";
 export { ROW_WRITES_MAX, rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
-export { byteString, type CellRow, copyByteString, withMissingCells } from "./engine/cells/cell.ts";
+export {
+  byteString,
+  type CellRow,
+  type Cells,
+  copyByteString,
+  withMissingCells,
+} from "./engine/cells/cell.ts";
 export { ByteReader, ByteWriter } from "./engine/cells/cell-codec.ts";
 export {
   checkCells,
@@ -38,7 +44,7 @@ export {
 } from "./engine/change-record.ts";
 export { declaredTable } from "./engine/draft.ts";
 export { firstFailing } from "./engine/indexes/entry-list.ts";
-export { withOwnRows } from "./engine/range-scan.ts";
+export { countRows, selectRows, withOwnRows } from "./engine/range-scan.ts";
 export { restoreRows, rowsOfTable, viewOfRows } from "./engine/restore-table.ts";
 export {
   type Baselines,
@@ -50,6 +56,7 @@ export {
 } from "./engine/row-buffer.ts";
 export { RowStore } from "./engine/rows/row-store.ts";
 export { Table } from "./engine/table.ts";
+export { completeRow, entryOf, type Found, keyOf, type TableReader } from "./engine/table-reader.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
 export { columnsWithLostTypes } from "./ipc/lost-types.ts";

@@ -16,6 +16,8 @@ const CHUNK_SIZES = inShard("tables/tables.slow.test.ts", "TX-42");
 const CHUNK_LIST = inShard("values/chunk-list.test.ts");
 const MIXED_ROWS = inShard("tables/mixed-rows.test.ts");
 const RECORDS = inShard("records.slow.test.ts");
+const PARTIAL = inShard("tables/partial-records.test.ts");
+const LOCAL = testTrial("cluster", "test/simulated/local-tables.test.ts");
 const IN_PLACE = inShard(
   "values/table-version.slow.test.ts",
   "no verdict, hash or read shows the difference",
@@ -207,8 +209,24 @@ const mutants: readonly Mutant[] = [
     trial: RECORDS,
     description: "A watch gets a change record, which an earlier client cannot read.",
     file: shard("changes.ts"),
-    search: "?.map(inArrow)",
+    search: "?.map((change) => inArrow(change, value))",
     replace: "",
+  },
+  {
+    name: "tx-66-incomplete-locks",
+    trial: PARTIAL,
+    description: "A prepared partial record locks unique values without the cells that stay.",
+    file: shard("tables/unique-locks.ts"),
+    search: "list.rows ?? table.completed(list, key)",
+    replace: "list.rows",
+  },
+  {
+    name: "tx-67-unrecorded-row",
+    trial: LOCAL,
+    description: "A row that is read in the replica's table is not certified.",
+    file: "packages/cluster/src/session/tables/local-table.ts",
+    search: "if (own === undefined || own.cells?.includes(undefined) === true) {",
+    replace: "if (own?.cells?.includes(undefined) === true) {",
   },
   {
     name: "tx-58-steps-apart",

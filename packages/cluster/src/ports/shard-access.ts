@@ -7,8 +7,8 @@ import type { Result, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyPlacement } from "../placement/placement.ts";
 import type { Refusal } from "../shard/refusal.ts";
-import type { FoundCells } from "../shard/tables/table-queries.ts";
-import type { Commitment, RowsRead, ShardTransaction } from "../shard/transaction.ts";
+import type { Commitment, RowsRead, ShardTransaction, VersionIdentity } from "../shard/transaction.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { ServedResponse, ShardRequest } from "./messages.ts";
 
 export interface ShardAccess {
@@ -20,7 +20,7 @@ export interface ShardAccess {
    * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_CLOCK_SKEW`
    */
   ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
-  /** Reads a few rows from a replica in this process. Undefined if that takes a request. @internal */
+  /** The table of a read, from a replica in this process. Undefined if the read takes a request. @internal */
   readonly readLocally?: LocalRead | undefined;
 }
 
@@ -30,7 +30,15 @@ export type LocalRead = (
   at: CommitTimestamp,
   read: RowsRead,
   epoch: number | undefined,
-) => FoundCells | undefined;
+) => LocalValue | undefined;
+
+/** No commit can change what the read finds in it any more. @internal */
+export interface LocalValue {
+  readonly version: VersionIdentity;
+  readonly value: ShardValue;
+  /** False once the replica has given up this version, or its keys. */
+  isKept(): boolean;
+}
 
 export type CommitResult = Result<Commitment, Refusal>;
 

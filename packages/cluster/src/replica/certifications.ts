@@ -244,8 +244,8 @@ export class Certifications {
   }
 
   #send(request: Certification): Promise<unknown> {
-    const { throttle, consensus } = this.#options;
-    const command = encodeChecked(request);
+    const { throttle, consensus, log } = this.#options;
+    const command = log.encode(request);
     const admitted = throttle?.admit(request.request.writes, command.length, uploadedBytes(request.request));
     return admitted === undefined
       ? consensus.propose(command)

@@ -24,6 +24,7 @@ import {
 import type { MemoryEstimate } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
 import { RowError } from "../shard/row-error.ts";
+import { listOf } from "../shard/rows-change.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import { keyOf } from "../shard/tables/table-writes.ts";
 import {
@@ -98,15 +99,14 @@ function estimateWrite(
   const fields = (table ?? base?.table)?.schema.fields ?? NO_ITEMS;
   const payloads = payloadsOf(write, transaction, machine);
   const bytes = payloads.reduce((sum, { length }) => sum + length, 0);
+  const rowsMax = payloads.reduce((sum, payload) => sum + rowsAtMost(payload), 0);
   // TB-16: the first change of a row indexes the key of an undeclared table.
   const lacksKeyIndex = table && definition === "" && unindexedKeyOf(operation, base!) !== undefined;
-  // Most writes are not worth a batch: a row has at least one byte.
-  const isSmall = bytes * (ROW_BYTES + oldRowBytes + nullRowBytes(fields)) < ESTIMATED_BYTES_MIN;
+  // Most writes are not worth a batch.
+  const isSmall = rowsMax * (ROW_BYTES + oldRowBytes + nullRowBytes(fields)) < ESTIMATED_BYTES_MIN;
   if (!isRedefined && isSmall && replacedBytes(base, operation, payloads) < ESTIMATED_BYTES_MIN)
     return lacksKeyIndex ? { heapBytes: 0, bufferBytes: tableRows * ENTRY_BYTES } : undefined;
-  const batches = payloads
-    .filter(({ length }) => length > 0)
-    .flatMap((payload) => (RowList.isRecord(payload) ? new RowList(payload).batch : decodeBatches(payload)));
+  const batches = payloads.flatMap(shapesOf);
   const rows = batches.reduce((sum, { numRows }) => sum + numRows, 0);
   const { indexes, kept } = indexesAfter(write, definition);
   // TB-15: a new definition copies the indexes that stay. Before that, a build copies them too, and sorts the
@@ -127,7 +127,7 @@ function estimateWrite(
   if (operation.kind !== "rows" && (operation.kind !== "merge" || isBulkMerge))
     return { heapBytes: 0, bufferBytes };
   const locks = takesLocks ? 1 + 2 * indexes.filter(({ unique }) => unique).length : 0;
-  const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.numCols ?? 0);
+  const columns = Math.max(table?.schema.fields.length ?? 0, batches[0]?.schema.fields.length ?? 0);
   const mayIgnore =
     operation.kind === "rows" && operation.steps.some(({ onConflict }) => onConflict === "ignore");
   const isSliced = mayIgnore && batches.some(({ schema }) => hasDictionaries(schema));
@@ -138,6 +138,19 @@ function estimateWrite(
     isDeletion && operation.steps.length === 1 && rows > LOOKUPS_MAX && isBulk(rows, tableRows);
   const oldCellBytes = Math.max(oldBytes, isOnCopy ? 0 : replacedBytes(base, operation, payloads));
   return { heapBytes: bytes + rows * rowBytes + oldCellBytes, bufferBytes };
+}
+
+type Shape = Pick<RecordBatch, "numRows" | "schema">;
+
+function shapesOf(payload: Uint8Array): readonly Shape[] {
+  if (!RowList.isRecord(payload)) return payload.length === 0 ? [] : decodeBatches(payload);
+  const list = listOf(payload);
+  return [{ numRows: list.changes!.length, schema: list.schema }];
+}
+
+/** In an Arrow stream, a row has at least one byte. */
+function rowsAtMost(payload: Uint8Array): number {
+  return RowList.isRecord(payload) ? RowList.rowCountOf(payload) : payload.length;
 }
 
 /**
@@ -157,17 +170,23 @@ function replacedBytes(
   const store = table.store();
   if (store.sizedPositions.length === 0) return 0;
   let bytes = 0;
-  for (const payload of payloads)
+  for (const payload of payloads) {
+    // A partial record replaces only the cells that it has.
+    const changes = RowList.isPartial(payload) ? listOf(payload).changes : undefined;
+    let row = 0;
     for (const key of keysOf(payload, table.keyColumn)) {
-      const rowId = key === null ? -1 : table.find(key, "");
+      const cells = changes?.[row++];
+      if (key === null || (cells && store.sizedPositions.every((at) => cells[at] === undefined))) continue;
+      const rowId = table.find(key, "");
       if (rowId >= 0) bytes += store.heapBytesOf(rowId);
     }
+  }
   return bytes;
 }
 
 /** All keys at once might not fit into the heap. None if the column is missing, as in a definition. */
 function* keysOf(payload: Uint8Array, keyColumn: string): Generator<KeyValue | null> {
-  const list = new RowList(payload);
+  const list = listOf(payload);
   try {
     if (RowList.isRecord(payload)) return yield* list.keys(keyColumn, "");
     const { batch } = list;
@@ -182,7 +201,7 @@ function* keysOf(payload: Uint8Array, keyColumn: string): Generator<KeyValue | n
  * The nulls of the columns that a write adds to the table, and of those that its rows lack. A null takes as
  * much room as a vector or another value of fixed width. A definition has its columns in an empty batch.
  */
-function filledBytes(fields: readonly Field[], tableRows: number, batches: readonly RecordBatch[]): number {
+function filledBytes(fields: readonly Field[], tableRows: number, batches: readonly Shape[]): number {
   const columns = new Map(fields.map((field) => [field.name, field]));
   let bytes = 0;
   for (const { numRows, schema } of batches) {

@@ -20,7 +20,7 @@ import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
-import { decodeCommand } from "../wire/command-codec.ts";
+import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { CommitHistory, type LogMark } from "./commit-history.ts";
 import { EarlyResults } from "./early-results.ts";
 import { IndexBuilds } from "./index-builds.ts";
@@ -57,6 +57,8 @@ export class ShardLog implements LogApplication {
   /** The command that `prepare` has decoded for the next `apply`. */
   #nextBytes: Uint8Array | undefined = undefined;
   #next: Command | undefined = undefined;
+  /** What `encode` has decoded, until its entry is applied or dropped. */
+  readonly #proposed = new WeakMap<Uint8Array, Command>();
   #isPreparing = false;
   /** Resolves once the tables of all complete passes of a migration are indexed. */
   #indexingArrived: Promise<void> | undefined = undefined;
@@ -127,9 +129,24 @@ export class ShardLog implements LogApplication {
     return this.#previousEpoch;
   }
 
+  /** Like `encodeChecked`. If this replica applies the same array, it uses what the check has decoded. */
+  encode(command: Command): Uint8Array {
+    const bytes = encodeCommand(command);
+    this.#proposed.set(bytes, decodeCommand(bytes));
+    return bytes;
+  }
+
+  #decode(bytes: Uint8Array): Command {
+    const command = this.#proposed.get(bytes);
+    if (command === undefined) return decodeCommand(bytes);
+    this.#proposed.delete(bytes);
+    return command;
+  }
+
   prepare(command: Uint8Array): Promise<void> | undefined {
     if (this.#runtime === undefined) return undefined;
-    this.#next = this.earlyResults!.commandOf(command) ?? decodeCommand(command);
+    const decoded = this.#decode(command);
+    this.#next = this.earlyResults!.commandOf(command) ?? decoded;
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
     const writes = "request" in this.#next ? this.#next.request.writes : undefined;
@@ -167,7 +184,7 @@ export class ShardLog implements LogApplication {
 
   apply(_index: number, command: Uint8Array): AppliedEntry {
     const wasPrepared = command === this.#nextBytes;
-    const decoded = wasPrepared ? this.#next! : decodeCommand(command);
+    const decoded = wasPrepared ? this.#next! : this.#decode(command);
     this.#next = this.#nextBytes = undefined;
     const { migration, versions } = this.#machine;
     const { epoch, state: before } = migration;

@@ -17,6 +17,7 @@ import type {
   ShardRequest,
   ShardResponse,
 } from "../ports/messages.ts";
+import type { LocalValue } from "../ports/shard-access.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import { ROWS_VERSION } from "../shard/feature-versions.ts";
@@ -27,11 +28,10 @@ import {
   type ReadRequest,
   type ReadResult,
   readAt,
-  readCellsAt,
   readNewest,
+  valueAt,
 } from "../shard/read.ts";
 import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
-import type { FoundCells } from "../shard/tables/table-queries.ts";
 import type { RowsRead, ShardTransaction } from "../shard/transaction.ts";
 import { requiredVersion } from "../shard/transaction.ts";
 import { type Validation, validate, validateUpTo } from "../shard/validate.ts";
@@ -159,12 +159,17 @@ export class ShardReplica {
   }
 
   /** See `ShardAccess.readLocally`. */
-  readLocally(at: CommitTimestamp, read: RowsRead, epoch: number | undefined): FoundCells | undefined {
+  readLocally(at: CommitTimestamp, read: RowsRead, epoch: number | undefined): LocalValue | undefined {
     const { log } = this.#options;
     if (log.keyIndexes?.forReads([read], log.machine.versions, at) !== undefined) return undefined;
-    const found = readCellsAt(log.machine, at, read, epoch);
-    if (found !== undefined) log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
-    return found;
+    const { machine } = log;
+    const found = valueAt(machine, at, read, epoch);
+    if (found === undefined) return undefined;
+    log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
+    const { state } = machine.migration;
+    const isKept = () =>
+      log.machine === machine && at >= machine.versions.gcThreshold && machine.migration.state === state;
+    return { version: found.version, value: found.value, isKept };
   }
 
   /** TX-63: why the shard accepts no new data, in sentences; undefined if it does. @internal */

@@ -15,11 +15,11 @@ import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../placement/placement.ts";
 import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
-import type { CommitCoordinator } from "../ports/shard-access.ts";
+import type { CommitCoordinator, LocalValue } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { TABLES_VERSION } from "../shard/feature-versions.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
-import type { FoundCells, FoundRows } from "../shard/tables/table-queries.ts";
+import { type FoundCells, type FoundRows, findCells } from "../shard/tables/table-queries.ts";
 import type { PointRead, RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
@@ -150,8 +150,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
+  /** Whether its commit uploads rows. A piece of an upload may be too small for a partial record. */
+  isUploading = false;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
+  /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */
+  localTables: Map<string, object> | undefined = undefined;
   #options: ClusterStateOptions;
   /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
   readonly #checksReads: boolean;
@@ -272,13 +276,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (known !== undefined && !(needsValue && known.isOmitted)) return known;
     const scanned = this.scannedKeys?.get(key);
     if (scanned !== undefined) {
-      if (this.consistency !== "available") this.#noteRead();
+      if (this.consistency !== "available") this.noteRead();
       // The range of the scan certifies the read. Only the advisory locks of a retry need the key (TX-33).
       if (!this.isReadOnly && this.reads.keyCount < LOCKED_SCANNED_KEYS_MAX) this.reads.addKey(key, scanned);
       return scanned;
     }
     const prefetched = this.prefetch?.key(key);
-    if (prefetched !== undefined) this.#noteRead();
+    if (prefetched !== undefined) this.noteRead();
     const seen = await (prefetched ?? this.fetchKey(key, needsValue));
     this.followKeys();
     // A concurrent read has brought the value, for which the results of own writes are cached.
@@ -295,7 +299,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   adoptSnapshot(shard: number, at: CommitTimestamp, rows: readonly RowsRead[]): boolean {
     // TX-57: the session may have seen a later commit while it waited for the lock.
     if (at < this.readTime().timestamp || !this.#admits(shard, at, rows)) return false;
-    this.#noteRead();
+    this.noteRead();
     this.reads.requests++;
     this.snapshot = at;
     this.host.seen.note(shard, at);
@@ -347,7 +351,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async fetch(part: Part, request: ReadRequest, mayHaveEnded = false): Promise<ReadResponse> {
     if (!mayHaveEnded) this.#checkAlive();
     if (this.consistency === "available") return this.#fetchStale(part, request);
-    this.#noteRead();
+    this.noteRead();
     if (this.#checksReads) return this.current.fetch(part, request);
     if (this.snapshot !== undefined || this.isolation === "read-committed") return this.read(part, request);
     this.#firstReads ??= new FirstReads();
@@ -476,7 +480,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** UP-9: keeps the snapshot while the commit uploads its rows. Throws if the transaction has ended. */
   keepSnapshot(): void {
     this.#checkAlive();
-    this.#noteRead();
+    this.noteRead();
   }
 
   /** The basis of a write made at this moment (`WriteIntent.basis`). */
@@ -572,24 +576,38 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */
   fetchCells(read: RowsRead): MaybePromise<FoundCells> {
+    const local = this.readLocally(read);
+    const found = local && findCells(local.value, read);
+    if (found !== undefined) {
+      const { definition, keyColumn } = local!.value;
+      return { key: read.key, version: local!.version, found, definition, keyColumn, count: undefined };
+    }
+    const prefetched = this.prefetch?.row(read);
+    if (prefetched !== undefined) this.noteRead();
+    const fetched = prefetched ?? this.fetchRows(this.withFormat(read));
+    return fetched.then((found) => withCells(found, this.host));
+  }
+
+  /** See `ShardAccess.readLocally`. The caller records what it reads. */
+  readLocally(read: RowsRead): LocalValue | undefined {
     const { seen, shards } = this.host;
     const { snapshot } = this;
     const keys = this.followKeys();
-    const shard = (keys ?? shards.placement).shardOf(read.key);
     this.#checkAlive();
-    const local =
-      snapshot === undefined ? undefined : shards.readLocally?.(shard, snapshot, read, keys?.epochOf(shard));
-    if (local === undefined || (this.#checksReads && !this.#admits(shard, snapshot!, [read]))) {
-      const prefetched = this.prefetch?.row(read);
-      if (prefetched !== undefined) this.#noteRead();
-      const fetched = prefetched ?? this.fetchRows(this.withFormat(read, shard));
-      return fetched.then((found) => withCells(found, this.host));
-    }
-    this.#noteRead();
+    if (snapshot === undefined || shards.readLocally === undefined) return undefined;
+    const shard = (keys ?? shards.placement).shardOf(read.key);
+    const local = shards.readLocally(shard, snapshot, read, keys?.epochOf(shard));
+    if (local === undefined || !this.#admits(shard, snapshot, [read])) return undefined;
+    this.noteRead();
     this.reads.requests++;
     this.isFresh = false;
-    seen.note(shard, snapshot!);
+    seen.note(shard, snapshot);
     return local;
+  }
+
+  /** Whether the snapshot is taken, and no read can make it advance (TX-61). */
+  get hasFinalSnapshot(): boolean {
+    return this.snapshot !== undefined && !this.#checksReads;
   }
 
   /** The read with the shortest format of rows that its shard knows. */
@@ -694,6 +712,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   protected letGo(): void {
+    this.localTables = undefined;
     this.host.rolledBack(this);
   }
 
@@ -707,7 +726,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Starts renewing the snapshot lease once the transaction reads for longer than a few seconds. */
-  #noteRead(): void {
+  noteRead(): void {
     const { runtime, shards } = this.host;
     this.#lastReadAt = runtime.now();
     this.#firstReadAt ??= this.#lastReadAt;

@@ -33,6 +33,7 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { findRow } from "./tables/find-row.ts";
+import { localHandle } from "./tables/local-table.ts";
 import { certainOwnMetadata, ownMetadata } from "./tables/own-metadata.ts";
 import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
@@ -95,6 +96,9 @@ type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
 /** Copies the arguments of a method as those for `type.storedType`. */
 type ToStored<A> = (type: SomeRowType | undefined, given: A) => A;
 
+/** The only method that needs the whole value. */
+const allRows: Method<undefined, Iterable<Row>> = (table) => table.rows();
+
 const storedWholeRow: ToStored<Row> = (type, row) => storedRow(type, row, true);
 
 export class ClusterTable<
@@ -139,7 +143,21 @@ export class ClusterTable<
     key: Key,
     options?: ReadOptions<C>,
   ): Promise<Selected<R, NoInfer<C>> | undefined> {
+    try {
+      const local = this.#idleHandle();
+      if (local !== undefined) return Promise.resolve(local.get(key, options as ReadOptions) as never);
+    } catch (error) {
+      return silence(Promise.reject(this.#state.tables.noteRefusal(this.#name, error)));
+    }
     return silence(this.#get(key, options) as Promise<Selected<R, C> | undefined>);
+  }
+
+  /** The handle of a table in this process, unless earlier operations have to finish first. */
+  #idleHandle(): AnyTable | undefined {
+    const [state, type] = [this.#state, this.#type];
+    if (type === undefined || !state.operations.isIdle) return undefined;
+    state.checkUsable(this.#scope);
+    return localHandle(state, this.#name, type, this.#policy);
   }
 
   async #get(key: Key, options: AnyReadOptions): Promise<Row | undefined> {
@@ -175,7 +193,7 @@ export class ClusterTable<
    * ```
    */
   rows(): Promise<Iterable<R>> {
-    return this.#read((table) => table.rows() as Iterable<R>, undefined);
+    return this.#read(allRows, undefined) as Promise<Iterable<R>>;
   }
 
   /**
@@ -366,7 +384,9 @@ export class ClusterTable<
     given: A,
   ): T {
     try {
-      return method(this.#handleFor(operation, type), given, operation);
+      const mayBeLocal = type !== undefined && (method as unknown) !== allRows;
+      const local = mayBeLocal ? localHandle(this.#state, this.#name, type, this.#policy) : undefined;
+      return method(local ?? this.#handleFor(operation, type), given, operation);
     } catch (error) {
       const { isolation, tables } = this.#state;
       const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";

@@ -5,7 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import { isKhonsuError, type WriteConflict } from "@khonsu/core";
-import { constraintViolated, decodeQuery } from "@khonsu/core/tables";
+import { constraintViolated, decodeQuery, RowList } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "../errors.ts";
@@ -16,6 +16,7 @@ import { isLargeChange } from "../shard/tables/precomputed.ts";
 import {
   type Commitment,
   changesDefinition,
+  hasRows,
   type RowsRead,
   type ShardTransaction,
   type Write,
@@ -103,6 +104,10 @@ async function validateSome(tx: ClusterState, select: (all: Validation) => Valid
   }
 }
 
+function hasPartialRecords(requests: ReadonlyMap<number, ShardTransaction>): boolean {
+  return [...requests.values()].some(({ writes }) => writes.some((each) => hasRows(each, RowList.isPartial)));
+}
+
 /**
  * Commits a transaction with writes. Each conflict that a resolver function resolves takes another round.
  *
@@ -127,7 +132,9 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     const intended = requests;
     requests = withoutUncheckedResolutions(tx, intended);
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
+      const mustEncodeAgain = attempt.uploads === undefined && hasPartialRecords(requests);
       attempt.uploads ??= new CommitUploads(tx);
+      if (mustEncodeAgain) continue;
       requests = await attempt.uploads.apply(requests);
     }
     deadline ??= runtime.now() + MOVED_MS;

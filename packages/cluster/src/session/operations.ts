@@ -2,14 +2,17 @@
 
 import type { ConflictResolution } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import type { AddedRows, PendingRow } from "@khonsu/core/internal";
+import { type AddedRows, type Cells, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   batchOfProjected,
   ClientRows,
+  doRowsFit,
   emptyBatchOf,
   encodeTableChange,
+  isSameKeyName,
   RowList,
   type Steps,
+  type TableMetadata,
 } from "@khonsu/core/tables";
 import {
   checkRows,
@@ -17,10 +20,12 @@ import {
   decodeBatches,
   encodeBatches,
   hasDictionaries,
+  type KeyValue,
   type StoredValue,
   toBatch,
 } from "@khonsu/core/values";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
+import { rememberList } from "../shard/rows-change.ts";
 import type {
   Baseline,
   KeyOperation,
@@ -80,6 +85,40 @@ export function toRowsOperation(
     };
   });
   return { kind: "rows", keyColumn: step.keyColumn, steps };
+}
+
+/**
+ * TX-66: a write whose rows are one partial record, whichever cells each has. Undefined if they do not suit one.
+ *
+ * @param table the metadata at the snapshot, after which any other definition is a conflict
+ */
+export function toPartialOperation(
+  { isReadBack }: WriteIntent,
+  buffer: ClientRows,
+  table: TableMetadata | undefined,
+  features: ShardFeatures,
+): RowsOperation | undefined {
+  const { keyColumn, rows, schema } = buffer;
+  if (!features.partialRecords || table?.definition === undefined || rows.length > ROW_WRITES_MAX)
+    return undefined;
+  if (!isSameKeyName(table.keyColumn, keyColumn) || !doRowsFit(table.schema, schema)) return undefined;
+  const [puts, keys, deletions]: [Cells[], KeyValue[], PendingRow[]] = [[], [], []];
+  for (const row of rows) {
+    if (row.onConflict !== "fail" || row.key === null) return undefined;
+    if (row.cells === undefined) deletions.push(row);
+    else {
+      puts.push(row.cells);
+      keys.push(row.key);
+    }
+  }
+  const put = RowList.encodePartial(schema, puts);
+  if (put === undefined) return undefined;
+  rememberList(put, RowList.ofEncoded(put, puts, { keyColumn, keys }));
+  const common = { onConflict: "fail", baseline: "snapshot", isReadBack, isPartial: true } as const;
+  const steps: RowsStep[] = [{ put, deleted: undefined, ...common }];
+  if (deletions.length > 0)
+    steps.push({ put: undefined, deleted: encodeGroup(buffer, deletions, features), ...common });
+  return { kind: "rows", keyColumn, steps };
 }
 
 function encodeGroup(step: ClientRows, changes: readonly PendingRow[], features: ShardFeatures): Uint8Array {

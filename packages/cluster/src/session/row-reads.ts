@@ -24,7 +24,8 @@ interface SeenRows {
   /** The key of the table. */
   readonly key: string;
   readonly keyColumn: string;
-  readonly rows: Map<KeyValue, SeenRow>;
+  /** Undefined for a row that is cheaper to read again than to keep. */
+  readonly rows: Map<KeyValue, SeenRow | undefined>;
   readonly firstVersion: VersionIdentity;
 }
 
@@ -49,9 +50,17 @@ export class RowReads {
   }
 
   add(key: string, keyColumn: string, row: KeyValue, seen: SeenRow): void {
-    const table = this.#find(key, keyColumn);
-    if (table !== undefined) table.rows.set(row, seen);
-    else this.#tables.push({ key, keyColumn, rows: new Map([[row, seen]]), firstVersion: seen.version });
+    this.rowsOf(key, keyColumn, seen.version).set(row, seen);
+  }
+
+  /** The rows that were read in a table. The caller has to add at least one. */
+  rowsOf(key: string, keyColumn: string, version: VersionIdentity): Map<KeyValue, SeenRow | undefined> {
+    let table = this.#find(key, keyColumn);
+    if (table === undefined) {
+      table = { key, keyColumn, rows: new Map(), firstVersion: version };
+      this.#tables.push(table);
+    }
+    return table.rows;
   }
 
   /** The version of the table in which its first row was read. Undefined: no row was read. */

@@ -173,6 +173,7 @@ export class SessionHost implements ClusterHost {
   async commit(state: ClusterState, abort?: AbortScope): Promise<CommitTimestamp> {
     state.checkUsable(0);
     state.status = "committing";
+    state.localTables = undefined;
     const attempt: CommitAttempt = { pending: undefined, isAbandoned: false };
     const certifying = this.#certify(state, attempt);
     try {

@@ -9,6 +9,7 @@ import {
   MIXED_ROWS_VERSION,
   OMITTED_VALUES_VERSION,
   OWN_KEY_VERSION,
+  PARTIAL_RECORDS_VERSION,
   RECORDS_VERSION,
   ROWS_VERSION,
   SHORT_SCHEMA_VERSION,
@@ -27,6 +28,7 @@ export interface ShardFeatures {
   readonly mixedRows: boolean;
   readonly omittedValues: boolean;
   readonly earlierCommits: boolean;
+  readonly partialRecords: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -41,6 +43,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   mixedRows: version >= MIXED_ROWS_VERSION,
   omittedValues: version >= OMITTED_VALUES_VERSION,
   earlierCommits: version >= EARLIER_COMMITS_VERSION,
+  partialRecords: version >= PARTIAL_RECORDS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

@@ -25,6 +25,7 @@ import {
   namedResolution,
   STEP_ROWS,
   toMerge,
+  toPartialOperation,
   toPut,
   toRowsOperation,
 } from "./operations.ts";
@@ -173,6 +174,11 @@ function toMergeWrite(
   if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
     return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
   const features = reportedFeatures(tx.host.shards, shard);
+  const isAtSnapshot = tx.snapshot !== undefined && !tx.isBlind;
+  if (step instanceof ClientRows && isAtSnapshot && given.isEnsured !== true && !tx.isUploading) {
+    const operation = toPartialOperation(given, step, tx.tables.known(key), features);
+    if (operation !== undefined) return writeOf(given, operation, undefined);
+  }
   const first = step ?? stepsOf(intent)[0]!;
   const sent = withNulls(tx, key, first);
   const columns = newTableColumns(tx, key, first, sent);

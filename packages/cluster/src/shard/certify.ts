@@ -20,6 +20,7 @@ import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } fro
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
+import { hasUnfitRecord } from "./tables/partial-records.ts";
 import { isLargeChange, LARGE_BYTES, precomputed, precomputing } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
 import {
@@ -289,6 +290,8 @@ function certifyRows(
   dropped: DroppedRows[],
   context: CertifyContext,
 ): Refusal | undefined {
+  if (hasUnfitRecord(context.versions.newest(key)?.value, operation))
+    return conflict("write-write", key, context);
   for (let number = 0; number < operation.steps.length; number++) {
     const step = operation.steps[number]!;
     const rows = conflictingRows(context.versions, transaction, key, operation, step, context.featureVersion);

@@ -5,11 +5,14 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
+import { RowList } from "@khonsu/core/tables";
+import { encodeBatches } from "@khonsu/core/values";
 import { TABLES_VERSION } from "./feature-versions.ts";
 import { forEarlierClient } from "./legacy/earlier-watches.ts";
 import type { EpochRefusal } from "./read.ts";
-import { inArrow, type RowsChange } from "./rows-change.ts";
+import type { RowsChange } from "./rows-change.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
+import { wholeRows } from "./tables/partial-records.ts";
 import { byCodeUnits } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import { readTableChunk } from "./values/table-chunks.ts";
@@ -104,13 +107,20 @@ export function hasLargeValue(result: ChangesResult): boolean {
 /** The whole table is reported once, and afterwards only its changed rows. */
 function describe(version: Version<ShardValue>, toldFrom: CommitTimestamp): ChangedKey {
   const [{ key, value }, older] = [version, previousOf(version)];
-  const rows = value?.changes()?.map(inArrow);
+  const rows = value?.changes()?.map((change) => inArrow(change, value));
   if (rows === undefined) return { key, value, rows: appendedRows(older?.value, value) };
   // The watch has not seen the version of an `ensure`, but may have seen the one that it repeats.
   let told = older;
   while (told?.older !== undefined && told.older.value === told.value) told = told.older;
   const isReported = told !== undefined && told.timestamp > toldFrom && told.value?.isByRow === true;
   return { key, value: isReported ? undefined : value, rows };
+}
+
+/** The change without change records. The client of a watch needs batches, and may be of any release. */
+function inArrow({ deleted, keyColumn, put }: RowsChange, table: ShardValue): RowsChange {
+  const convert = (bytes: Uint8Array) =>
+    RowList.isRecord(bytes) ? encodeBatches([wholeRows(bytes, table)]) : bytes;
+  return { keyColumn, put: put && convert(put), deleted: deleted && convert(deleted) };
 }
 
 /**

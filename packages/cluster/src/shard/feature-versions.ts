@@ -72,5 +72,8 @@ export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
 /** A node that knows this version tells a read which commits preceded its transaction (TX-60, TX-61). */
 export const EARLIER_COMMITS_VERSION = 8;
 
+/** The feature version from which a change record may lack the cells that stay as they are (TX-66). */
+export const PARTIAL_RECORDS_VERSION = EARLIER_COMMITS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = EARLIER_COMMITS_VERSION;

@@ -15,7 +15,7 @@ import { unchangedSince } from "./row-conflicts.ts";
 import { RowError } from "./row-error.ts";
 import type { ShardMigration } from "./shard-migration.ts";
 import type { Prepared, ShardStateMachine } from "./state-machine.ts";
-import type { FoundCells, FoundRows } from "./tables/table-queries.ts";
+import type { FoundRows } from "./tables/table-queries.ts";
 import { findCells, findChanges, runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
@@ -126,27 +126,23 @@ export function readAt(
 }
 
 /**
- * Like `readAt`, for a client in the process of the replica, which needs no bytes. Undefined unless the rows
- * are few and can be read at once. `readAt` then tells why.
+ * Like `readAt`, for a client in the process of the replica, which takes the rows from the value itself.
+ * Undefined unless the table exists and they can be read at once. `readAt` then tells why.
  */
-export function readCellsAt(
+export function valueAt(
   shard: ShardStateMachine,
   timestamp: CommitTimestamp,
   read: RowsRead,
   epoch: number | undefined,
-): FoundCells | undefined {
+): { readonly version: VersionIdentity; readonly value: ShardValue } | undefined {
   const { versions, clock, migration } = shard;
   const isServed =
     timestamp >= versions.gcThreshold && timestamp <= clock && migration.refuse(epoch) === undefined;
   const counts = (prepared: Prepared) => prepared.timestamp <= timestamp;
   if (!isServed || preparedOn(shard, { reads: [], ranges: [], rows: [read] }, counts).length > 0)
     return undefined;
-  const { key } = read;
-  const visible = versions.at(key, timestamp);
-  const found = visible?.value && findCells(visible.value, read);
-  if (found === undefined) return undefined;
-  const { definition, keyColumn } = visible!.value!;
-  return { key, version: versions.identityOf(visible), found, definition, keyColumn, count: undefined };
+  const visible = versions.at(read.key, timestamp);
+  return visible?.value && { version: versions.identityOf(visible), value: visible.value };
 }
 
 /**

@@ -16,8 +16,9 @@ import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { changesAfter } from "./changes.ts";
 import { RECORDS_VERSION, ROWS_VERSION, SHORT_SCHEMA_VERSION } from "./feature-versions.ts";
-import { readAt, readCellsAt } from "./read.ts";
+import { readAt, valueAt } from "./read.ts";
 import { ShardStateMachine } from "./state-machine.ts";
+import { findCells } from "./tables/table-queries.ts";
 import { type KeyOperation, requiredVersion } from "./transaction.ts";
 import { ShardValue } from "./values/shard-value.ts";
 
@@ -232,7 +233,9 @@ test("TX-18: a client in the replica's process reads at once only what no commit
   const log = logOf();
   const cellsAt = (row: number, ahead = 0, epoch?: number) => {
     const at = (log.machine.clock + ahead) as CommitTimestamp;
-    return readCellsAt(log.machine, at, { key: "table", keyColumn: "id", rows: [row] }, epoch)?.found?.rows;
+    const read = { key: "table", keyColumn: "id", rows: [row] };
+    const found = valueAt(log.machine, at, read, epoch);
+    return found && findCells(found.value, read)!.rows;
   };
   log.commit(record([1], 5));
   expect([cellsAt(1), cellsAt(1, -1), cellsAt(9)]).toEqual([[[1, 5]], [[1, 0]], []]);

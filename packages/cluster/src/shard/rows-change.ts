@@ -2,14 +2,7 @@
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type ChangePart, RowList } from "@khonsu/core/tables";
-import {
-  checkRows,
-  decodeBatches,
-  encodeBatches,
-  fromChunks,
-  type KeyValue,
-  type StoredValue,
-} from "@khonsu/core/values";
+import { checkRows, decodeBatches, fromChunks, type KeyValue, type StoredValue } from "@khonsu/core/values";
 
 export interface RowsChange {
   readonly keyColumn: string;
@@ -42,20 +35,35 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
   return fromChunks(batches);
 }
 
-const REMEMBERED_BYTES_MAX = 2 ** 16;
+const REMEMBERED_BYTES_MAX = 2 ** 17;
 /** A transaction may put and delete rows of several tables. */
-const REMEMBERED_LISTS = 4;
-const recent: { readonly bytes: Uint8Array; readonly list: RowList }[] = [];
+const REMEMBERED_LISTS = 16;
+const recent: { bytes: Uint8Array; readonly list: RowList }[] = [];
 let oldest = 0;
 
 /** The rows of a change. A replica needs them to certify the change, to lock its rows and to apply it. */
 export function listOf(bytes: Uint8Array): RowList {
   for (const each of recent) if (each.bytes === bytes) return each.list;
-  const list = new RowList(bytes);
+  // A leader sees the bytes of a request again in its log entry.
+  const equal = RowList.isPartial(bytes) ? recent.find((each) => areEqual(each.bytes, bytes)) : undefined;
+  if (equal === undefined) return rememberList(bytes, new RowList(bytes));
+  equal.bytes = bytes;
+  return equal.list;
+}
+
+/** Spares a replica in this process the decoding of rows that a session has just encoded. */
+export function rememberList(bytes: Uint8Array, list: RowList): RowList {
   if (bytes.length > REMEMBERED_BYTES_MAX) return list;
   recent[oldest] = { bytes, list };
   oldest = (oldest + 1) % REMEMBERED_LISTS;
   return list;
+}
+
+/** Records of one table begin alike, so their ends are compared first. */
+function areEqual(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let at = a.length - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
+  return true;
 }
 
 export function changedRows(bytes: Uint8Array): RecordBatch {
@@ -70,13 +78,6 @@ export function partsOf(changes: readonly RowsChange[]): ChangePart[] {
     if (deleted !== undefined) parts.push({ list: listOf(deleted), isDeletion: true });
   }
   return parts;
-}
-
-/** The change without change records, for a watch. Its client needs batches, and may be of any release. */
-export function inArrow({ deleted, keyColumn, put }: RowsChange): RowsChange {
-  const convert = (bytes: Uint8Array) =>
-    RowList.isRecord(bytes) ? encodeBatches([changedRows(bytes)]) : bytes;
-  return { keyColumn, put: put && convert(put), deleted: deleted && convert(deleted) };
 }
 
 /** The keys of the changed rows. Rows without a key, which are always added, have none. */

@@ -12,6 +12,7 @@ import {
   MIXED_ROWS_VERSION,
   NULLABILITY_VERSION,
   OWN_KEY_VERSION,
+  PARTIAL_RECORDS_VERSION,
   RECORDS_VERSION,
   ROWS_VERSION,
   SHORT_SCHEMA_VERSION,
@@ -162,6 +163,7 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { writes } = transaction;
+  if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
   if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.hasShortSchema))) return SHORT_SCHEMA_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isRecord))) return RECORDS_VERSION;

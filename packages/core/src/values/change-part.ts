@@ -1,13 +1,14 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { CellRow } from "../engine/cells/cell.ts";
+import type { Cells } from "../engine/cells/cell.ts";
 
 /** Rows that are put, or the keys of rows that are deleted. @internal */
 export interface ChangePart {
   /** A `RowList`. */
   readonly list: {
     readonly schema: Schema;
-    readonly rows: readonly CellRow[] | undefined;
+    readonly isPartial: boolean;
+    readonly changes: readonly Cells[] | undefined;
     readonly batch: RecordBatch;
     keys(keyColumn: string, name: string): (KeyValue | null)[];
     fits(table: Schema): boolean;

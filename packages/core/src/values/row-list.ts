@@ -1,7 +1,8 @@
 /**
  * The rows that a transaction of a cluster reads or puts, or the keys that it deletes. A few rows with flat
  * columns are a change record, which a table applies without building a batch. Any others are a result of
- * `encodeBatches`. docs/internals/spec/change-record.md has the format.
+ * `encodeBatches`. The rows of a partial record lack the cells that stay as they are.
+ * docs/internals/spec/change-record.md has the format.
  */
 import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
@@ -10,7 +11,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { type Cell, type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
+import { type Cell, type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
 import { cellsOfRow, cellTypeOf } from "../engine/cells/cell-types.ts";
 import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
@@ -29,12 +30,23 @@ import { fromChunks, toBatch } from "./stored-value.ts";
 const MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x43);
 /** "KRES": the schema has its short form. */
 const SHORT_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x53);
+/** "KREP": the rows may lack cells. The schema has either form. */
+const PARTIAL_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x50);
+/** An Arrow message begins with this byte, and a short schema never does. */
+const MESSAGE_START = 0xff;
+
+interface RecordLimits {
+  readonly bytes: number;
+  readonly rows: number;
+}
+
 /** Larger rows are faster as Arrow buffers. */
-const RECORD_BYTES_MAX = 2 ** 16;
-const RECORD_ROWS_MAX = 256;
+const WHOLE_LIMITS: RecordLimits = { bytes: 2 ** 16, rows: 256 };
+/** A shard applies a larger change in slices, which it takes from a batch. */
+const PARTIAL_LIMITS: RecordLimits = { bytes: 2 ** 17 - 1, rows: 4096 };
 /** A null takes two bytes in a record, and the width of its column in a table. */
 const COLUMN_WIDTH_MAX = 256;
-const KNOWN_COLUMNS_MAX = 16;
+const KNOWN_COLUMNS_MAX = 64;
 
 /** The columns of a record. */
 interface Columns {
@@ -45,6 +57,11 @@ interface Columns {
   /** By the name of the key. */
   readonly layouts: Map<string, IndexLayout>;
   readonly fit: (table: Schema) => boolean;
+}
+
+interface KeysBy {
+  readonly keyColumn: string;
+  readonly keys: (KeyValue | null)[];
 }
 
 /** The most recently used come first. */
@@ -59,7 +76,8 @@ const shortened = memoize((flat: FlatSchema) => ({ short: shortenSchema(flat) })
  */
 export class RowList {
   readonly #bytes: Uint8Array;
-  #record: { readonly columns: Columns; readonly rows: readonly CellRow[] } | undefined = undefined;
+  #record: { readonly columns: Columns; readonly rows: readonly Cells[] } | undefined = undefined;
+  #keys: KeysBy | undefined = undefined;
   #batch: RecordBatch | undefined = undefined;
 
   constructor(bytes: Uint8Array) {
@@ -68,36 +86,65 @@ export class RowList {
 
   /** The rows as a change record; undefined if they do not suit one. */
   static encode(schema: Schema, rows: readonly CellRow[], mayShorten = false): Uint8Array | undefined {
-    const types = recordTypesOf(schema);
-    if (rows.length === 0 || rows.length > RECORD_ROWS_MAX || types === undefined) return undefined;
-    if (sizeOfCell(rows) > RECORD_BYTES_MAX || !rows.every((cells) => fits(cells, types, schema)))
-      return undefined;
-    writer.clear();
-    const flat = flatSchemaOf(schema)!;
-    const short = mayShorten ? shortened(flat).short : undefined;
-    const mark = short === undefined ? MARK : SHORT_MARK;
-    for (let i = 0; i < mark.length; i++) writer.byte(mark[i]!);
-    writer.blob(short ?? flat.message);
-    encodeChanges(
-      writer,
-      rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
-    );
-    return writer.length <= RECORD_BYTES_MAX
-      ? pooledCopy(writer.bytes.subarray(0, writer.length))
-      : undefined;
+    const short = mayShorten ? shortSchemaOf(schema) : undefined;
+    return encodeRecord(short === undefined ? MARK : SHORT_MARK, schema, short, rows, WHOLE_LIMITS);
+  }
+
+  /** Like `encode`, for rows that have the cells of their keys, and may lack any others. */
+  static encodePartial(schema: Schema, rows: readonly Cells[]): Uint8Array | undefined {
+    return encodeRecord(PARTIAL_MARK, schema, shortSchemaOf(schema), rows, PARTIAL_LIMITS);
+  }
+
+  /**
+   * The list of a result of `encodePartial`, without decoding it. Only cells that would be decoded unchanged
+   * are encoded, so the rows are those that any other process gets (TX-41).
+   */
+  static ofEncoded(bytes: Uint8Array, rows: readonly Cells[], keys: KeysBy): RowList {
+    const list = new RowList(bytes);
+    list.#record = { columns: columnsAt(new ByteReader(bytes, MARK.length)), rows };
+    list.#keys = keys;
+    return list;
   }
 
   static isRecord(bytes: Uint8Array): boolean {
-    return RowList.hasShortSchema(bytes) || beginsWith(bytes, MARK);
+    return RowList.isPartial(bytes) || beginsWith(bytes, SHORT_MARK) || beginsWith(bytes, MARK);
   }
 
+  static isPartial(bytes: Uint8Array): boolean {
+    return beginsWith(bytes, PARTIAL_MARK);
+  }
+
+  /** Whether the bytes are a record whose schema may have its short form. */
   static hasShortSchema(bytes: Uint8Array): boolean {
-    return beginsWith(bytes, SHORT_MARK);
+    return RowList.isPartial(bytes) || beginsWith(bytes, SHORT_MARK);
   }
 
-  /** The cells of the rows; undefined unless the bytes are a change record. */
-  get rows(): readonly CellRow[] | undefined {
+  /** The number of rows that a record claims to have, without decoding them. 0 if it is corrupt. */
+  static rowCountOf(record: Uint8Array): number {
+    try {
+      const reader = new ByteReader(record, MARK.length);
+      const schemaBytes = reader.count();
+      // The format of the changes follows the schema.
+      reader.position += schemaBytes + 1;
+      return reader.count();
+    } catch (error) {
+      if (error instanceof RangeError) return 0;
+      throw error;
+    }
+  }
+
+  get isPartial(): boolean {
+    return RowList.isPartial(this.#bytes);
+  }
+
+  /** The cells that each row is given; undefined unless the bytes are a change record. */
+  get changes(): readonly Cells[] | undefined {
     return this.#decoded()?.rows;
+  }
+
+  /** Like `changes`, unless the record is partial. */
+  get rows(): readonly CellRow[] | undefined {
+    return this.isPartial ? undefined : (this.changes as readonly CellRow[] | undefined);
   }
 
   /** Like `rows`, of any bytes. @throws KhonsuError as `batch` */
@@ -116,9 +163,10 @@ export class RowList {
     return this.#decoded()?.columns.fit(table) ?? doRowsFit(table, this.batch.schema);
   }
 
-  /** @throws KhonsuError `KHONSU_INVALID_BATCH` */
+  /** A partial record has none. @throws KhonsuError `KHONSU_INVALID_BATCH` */
   get batch(): RecordBatch {
     if (this.#batch !== undefined) return this.#batch;
+    if (this.isPartial) throw notRows(new RangeError("only a table can complete its rows"));
     const record = this.#decoded();
     if (record === undefined) {
       const batches = decodeBatches(this.#bytes);
@@ -132,10 +180,11 @@ export class RowList {
     return this.#batch;
   }
 
-  /** @throws KhonsuError as `keysIn` */
+  /** The caller must not change the array. @throws KhonsuError as `keysIn` */
   keys(keyColumn: string, name: string): (KeyValue | null)[] {
     const record = this.#decoded();
     if (record === undefined) return keysIn(this.batch, keyColumn, name);
+    if (this.#keys?.keyColumn === keyColumn) return this.#keys.keys;
     const { layouts, schema } = record.columns;
     if (!layouts.has(keyColumn)) {
       const on = positionsOf(keyColumnIndex(schema, keyColumn, name)).map((at) => schema.fields[at]!.name);
@@ -143,29 +192,67 @@ export class RowList {
       layouts.set(keyColumn, new IndexLayout(schema, on, { name: "", on, unique: true }));
     }
     const layout = layouts.get(keyColumn)!;
-    return record.rows.map((cells) => layout.keyOf(cells));
+    const keys = record.rows.map((cells) => {
+      for (const at of layout.positions)
+        if (cells[at] === undefined) throw notRows(new RangeError("a row lacks a cell of its key"));
+      return layout.keyOf(cells);
+    });
+    this.#keys = { keyColumn, keys };
+    return keys;
   }
 
   #decoded() {
     if (this.#record !== undefined || !RowList.isRecord(this.#bytes)) return this.#record;
     try {
-      if (this.#bytes.length > RECORD_BYTES_MAX) throw new RangeError("it is too long");
+      const { isPartial } = this;
+      const limits = isPartial ? PARTIAL_LIMITS : WHOLE_LIMITS;
+      if (this.#bytes.length > limits.bytes) throw new RangeError("it is too long");
       const reader = new ByteReader(this.#bytes, MARK.length);
       const columns = columnsAt(reader);
       const rows = decodeChanges(reader, columns.types.length).map(({ rowId, cells }) => {
-        if (rowId < 0 && cells !== undefined && fits(cells as CellRow, columns.types, columns.schema))
-          return cells as CellRow;
+        if (rowId < 0 && cells !== undefined && fits(cells, columns.types, columns.schema, isPartial))
+          return cells;
         throw new RangeError("a change is not a row with a fitting value for each column");
       });
-      if (rows.length === 0 || rows.length > RECORD_ROWS_MAX)
-        throw new RangeError(`it has ${rows.length} rows`);
+      if (rows.length === 0 || rows.length > limits.rows) throw new RangeError(`it has ${rows.length} rows`);
       if (!reader.isAtEnd) throw new RangeError("bytes follow its end");
       this.#record = { columns, rows };
       return this.#record;
     } catch (cause) {
-      throw new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode rows: not a change record", { cause });
+      throw notRows(cause);
     }
   }
+}
+
+function notRows(cause: unknown): KhonsuError {
+  return new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode rows: not a change record", { cause });
+}
+
+function shortSchemaOf(schema: Schema): Uint8Array | undefined {
+  const flat = flatSchemaOf(schema);
+  return flat && shortened(flat).short;
+}
+
+/** @param short the schema in its short form; undefined for the long one */
+function encodeRecord(
+  mark: Uint8Array,
+  schema: Schema,
+  short: Uint8Array | undefined,
+  rows: readonly Cells[],
+  limits: RecordLimits,
+): Uint8Array | undefined {
+  const types = recordTypesOf(schema);
+  if (rows.length === 0 || rows.length > limits.rows || types === undefined) return undefined;
+  if (sizeOfCell(rows as readonly CellRow[]) > limits.bytes) return undefined;
+  if (!rows.every((cells) => fits(cells, types, schema, mark === PARTIAL_MARK))) return undefined;
+  writer.clear();
+  for (let i = 0; i < mark.length; i++) writer.byte(mark[i]!);
+  writer.blob(short ?? flatSchemaOf(schema)!.message);
+  encodeChanges(
+    writer,
+    rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
+  );
+  return writer.length <= limits.bytes ? pooledCopy(writer.bytes.subarray(0, writer.length)) : undefined;
 }
 
 function columnsAt(reader: ByteReader): Columns {
@@ -183,7 +270,8 @@ function columnsAt(reader: ByteReader): Columns {
 /** @param from the position of the schema */
 function columnsOf(header: Uint8Array, from: number): Columns {
   const bytes = header.subarray(from);
-  const schema = decodeSchema(RowList.hasShortSchema(header) ? expandSchema(bytes) : bytes);
+  const isShort = RowList.isPartial(header) ? bytes[0] !== MESSAGE_START : RowList.hasShortSchema(header);
+  const schema = decodeSchema(isShort ? expandSchema(bytes) : bytes);
   const types = recordTypesOf(schema);
   if (types === undefined) throw new RangeError("its columns are not flat and narrow");
   const fit = memoize((table: Schema) => doRowsFit(table, schema));
@@ -204,9 +292,13 @@ function recordTypesOf(schema: Schema): readonly CellType[] | undefined {
 }
 
 /** Whether a table that stores the cells would read the same ones. Its indexes rely on that. */
-function fits(cells: CellRow, types: readonly CellType[], { fields }: Schema): boolean {
+function fits(cells: Cells, types: readonly CellType[], { fields }: Schema, isPartial: boolean): boolean {
   for (let i = 0; i < types.length; i++) {
-    const cell = cells[i]!;
+    const cell = cells[i];
+    if (cell === undefined) {
+      if (isPartial) continue;
+      return false;
+    }
     const type = types[i]!;
     if (cell === null ? !fields[i]!.nullable : !type.accepts(cell)) return false;
     if (type.storage === "float" ? cell !== null && !isExact(cell, type.type) : Object.is(cell, -0))

@@ -80,8 +80,11 @@ export function* changingEach(
   key: string,
 ): Steps<StoredValue | undefined> {
   let rows = value;
-  for (const { isDeletion, list } of parts) {
-    if (isDeletion) rows &&= deleteRows(rows, list.batch, keyColumn, key, true);
+  for (const part of parts) {
+    const { isDeletion, list } = part;
+    const byRecord = list.isPartial ? keyedBy(rows, keyColumn)?.changeAll([part], key) : undefined;
+    if (byRecord !== undefined) rows = byRecord;
+    else if (isDeletion) rows &&= deleteRows(rows, list.batch, keyColumn, key, true);
     else if (rows === undefined) rows = appendRows(rows, list.batch, keyColumn, key);
     else rows = yield* tableToUpsert(rows, list.batch, keyColumn, key).upserting(list.batch, key);
   }

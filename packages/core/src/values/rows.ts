@@ -450,7 +450,7 @@ export class Rows implements RowTable {
 
   /** The id of the row with this key, or -1. @throws KhonsuError as `assertUniqueKeys` */
   find(key: KeyValue, name: string): number {
-    const { table, snapshot } = this.#reader(name);
+    const { table, snapshot } = this.reader(name);
     return table.rowIdAt(key, snapshot);
   }
 
@@ -463,7 +463,7 @@ export class Rows implements RowTable {
   lookUp(keys: readonly (KeyValue | null)[], name: string): Replaced {
     // A watch asks for no rows of versions whose undo records have expired, which is not worth a copy.
     if (keys.length === 0) return { rows: this.#batchOf([]), positions: [] };
-    const { table, snapshot } = this.#reader(name);
+    const { table, snapshot } = this.reader(name);
     const rows: CellRow[] = [];
     const positions = keys.map((key) => {
       const found = key === null ? undefined : table.rowAt(key, snapshot);
@@ -477,9 +477,24 @@ export class Rows implements RowTable {
    * @throws KhonsuError as `assertUniqueKeys`
    */
   cellsAt(key: KeyValue, name: string): CellRow | undefined {
-    const { table, snapshot } = this.#reader(name);
+    const { table, snapshot } = this.reader(name);
     const found = table.rowAt(key, snapshot);
     return found === undefined ? undefined : cellsOf(table, found);
+  }
+
+  /**
+   * The rows of a partial record, with the cells that they lack taken from this table.
+   *
+   * @internal
+   * @throws KhonsuError as `assertUniqueKeys`
+   */
+  completed(list: ChangePart["list"], name: string): CellRow[] {
+    const keys = list.keys(this.keyColumn, name);
+    return list.changes!.map((cells, row) => {
+      const key = keys[row]!;
+      const stored = key !== null && cells.includes(undefined) ? this.cellsAt(key, name) : undefined;
+      return cells.map((cell, i) => (cell === undefined ? (stored?.[i] ?? null) : cell));
+    });
   }
 
   /**
@@ -489,7 +504,7 @@ export class Rows implements RowTable {
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the table has no such index
    */
   entriesOf(index: string, keys: Iterable<KeyValue>, name: string): SortValue[][] {
-    const { table, snapshot } = this.#reader(name);
+    const { table, snapshot } = this.reader(name);
     const number = table.indexNumber(index);
     const entries: SortValue[][] = [];
     for (const key of keys) {
@@ -584,7 +599,7 @@ export class Rows implements RowTable {
   }
 
   #select(given: IndexQuery, name: string, buffer: RowBuffer | undefined): [Table, Found[]] {
-    const reader = this.#reader(name, buffer);
+    const reader = this.reader(name, buffer);
     const { table } = reader;
     const [number, query] = checkedRange(table, given);
     return [table, selectRows(reader, number, query, table.indexes[number]!.exactKeyOf(query))];
@@ -596,7 +611,7 @@ export class Rows implements RowTable {
    * @throws KhonsuError as `select`
    */
   count(range: IndexRange, name: string, buffer?: RowBuffer): number {
-    const reader = this.#reader(name, buffer);
+    const reader = this.reader(name, buffer);
     return countRows(reader, ...checkedRange(reader.table, range));
   }
 
@@ -713,10 +728,12 @@ export class Rows implements RowTable {
           for (const row of deletionsOf(list.keys(this.keyColumn, name))) rows.push(row);
           continue;
         }
-        if (!list.fits(schema) || (!list.rows && isBulkBatch(list.batch, this.numRows))) return undefined;
-        for (let row = 0; row < (list.rows?.length ?? list.batch.numRows); row++) {
-          const cells = list.rows?.[row] ?? store.cellsOf(list.batch, row);
-          rows.push(new PendingRow(primary.layout.keyOf(cells), cells, -1, "fail"));
+        const { changes } = list;
+        if (!list.fits(schema) || (!changes && isBulkBatch(list.batch, this.numRows))) return undefined;
+        const keys = changes && list.keys(this.keyColumn, name);
+        for (let row = 0; row < (changes?.length ?? list.batch.numRows); row++) {
+          const cells = changes?.[row] ?? store.cellsOf(list.batch, row);
+          rows.push(new PendingRow(keys ? keys[row]! : primary.layout.keyOf(cells), cells, -1, "fail"));
         }
       }
     } catch (error) {
@@ -836,7 +853,13 @@ export class Rows implements RowTable {
     return this.#revision.rows();
   }
 
-  #reader(name: string, buffer?: RowBuffer): TableReader {
+  /**
+   * The engine's table as of this version. It is valid until another version is used.
+   *
+   * @internal
+   * @param buffer as for `selectCells`
+   */
+  reader(name: string, buffer?: RowBuffer): TableReader {
     // The undo log finds a row by its key.
     const reader = this.#revision.reader(this.#hasDuplicates);
     reader.table.name = name;

@@ -4,7 +4,7 @@
  * would exclude nobody, so they also lock names for the range (TX-33).
  */
 import { KEY_LENGTH_MAX } from "@khonsu/core";
-import type { CellRow, Table } from "@khonsu/core/internal";
+import { type Found, keyOf, type Table } from "@khonsu/core/internal";
 import { contains } from "@khonsu/core/isolation";
 import { type ClientRows, encodeQuery, type IndexQuery, type IndexRange } from "@khonsu/core/tables";
 import type { ScanPlan } from "@khonsu/core/transactions";
@@ -91,7 +91,9 @@ export interface IndexRead {
   /** The range of the query, up to the row at which it stopped. */
   readonly range: IndexRange;
   /** None for a count. */
-  readonly found: readonly CellRow[];
+  readonly found: readonly Found[];
+  /** The table that has the rows which are given by their ids. */
+  readonly source?: Table;
 }
 
 export class IndexRows implements ReadRange {
@@ -104,12 +106,13 @@ export class IndexRows implements ReadRange {
   readonly #first: KeyValue | undefined;
 
   /** @param own the transaction's changes so far */
-  constructor(key: string, table: Table, { query, range, found }: IndexRead, own: ClientRows | undefined) {
+  constructor(key: string, table: Table, read: IndexRead, own: ClientRows | undefined) {
+    const { query, range, found, source = table } = read;
     this.#key = key;
     this.#table = table;
     this.#query = query;
     this.#range = range;
-    this.#found = found.slice(0, COMPARED_MAX).map((cells) => table.primary.layout.keyOf(cells)!);
+    this.#found = found.slice(0, COMPARED_MAX).map((row) => keyOf(source, row)!);
     const [first] = this.#found;
     this.#first = first === undefined || own?.find(first) !== undefined ? undefined : first;
   }

@@ -36,7 +36,7 @@ import { prepareDefinition, writeToContinue } from "./own-tables.ts";
 import { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
-const UNCOUNTED_ROWS_MAX = 4096;
+export const UNCOUNTED_ROWS_MAX = 4096;
 /** Fetching this many rows to count them costs less than a further request. */
 const COUNTED_BY_FETCH_MAX = 64;
 /** The same for each row that would have to be looked up by its key. */

@@ -38,6 +38,8 @@ export interface FoundRange {
   readonly metadata: TableMetadata;
 }
 
+type FoundTable = Pick<FoundRows, "definition" | "key" | "keyColumn" | "version">;
+
 /** The part of a transaction's state that table reads use. */
 interface ReadingState {
   readonly isolation: IsolationLevel;
@@ -177,7 +179,7 @@ export class TableReads {
   }
 
   /** Caches the metadata that arrived with rows. */
-  note(found: FoundCells | FoundRows, schema: Schema): TableMetadata {
+  note(found: FoundTable, schema: Schema): TableMetadata {
     const { key, definition } = found;
     const known = this.#metadata.get(key);
     if (known !== undefined && this.#state.isolation !== "read-committed") return known;
@@ -321,7 +323,7 @@ function definitionIn(text: string): TableDefinition {
   return definitions.get(text)!;
 }
 
-function metadataIn({ definition, keyColumn }: FoundCells | FoundRows, schema: Schema): TableMetadata {
+function metadataIn({ definition, keyColumn }: FoundTable, schema: Schema): TableMetadata {
   return {
     schema,
     definition: definition === undefined ? undefined : definitionIn(definition),

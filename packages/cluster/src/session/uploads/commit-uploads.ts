@@ -37,6 +37,7 @@ export class CommitUploads {
 
   constructor(tx: ClusterState) {
     this.#tx = tx;
+    tx.isUploading = true;
   }
 
   /** Whether a commit of these requests needs an upload, as far as that is known before it is sent. */

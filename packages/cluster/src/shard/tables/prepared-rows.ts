@@ -7,8 +7,9 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { RowList } from "@khonsu/core/tables";
 import { hasRoomFor } from "@khonsu/core/values";
-import { changedRows, type RowsChange } from "../rows-change.ts";
+import type { RowsChange } from "../rows-change.ts";
 import type { ShardValue } from "../values/shard-value.ts";
+import { wholeRows } from "./partial-records.ts";
 
 /** Half of what 32-bit offsets allow. */
 const AMPLE_BYTES = 2 ** 30;
@@ -24,13 +25,15 @@ export function hasRoomForAll(table: ShardValue, transactions: readonly (readonl
   for (const changes of transactions)
     for (const { put } of changes)
       if (put !== undefined) bytes += RowList.isRecord(put) ? put.length : AMPLE_BYTES;
-  return bytes < AMPLE_BYTES || hasRoomFor(rows, () => transactions.flatMap(rowsPutBy));
+  return (
+    bytes < AMPLE_BYTES || hasRoomFor(rows, () => transactions.flatMap((each) => rowsPutBy(each, table)))
+  );
 }
 
-function rowsPutBy(changes: readonly RowsChange[]): readonly RecordBatch[] {
+function rowsPutBy(changes: readonly RowsChange[], table: ShardValue): readonly RecordBatch[] {
   let rows = decoded.get(changes);
   if (rows === undefined) {
-    rows = changes.flatMap(({ put }) => (put === undefined ? [] : [changedRows(put)]));
+    rows = changes.flatMap(({ put }) => (put === undefined ? [] : [wholeRows(put, table)]));
     decoded.set(changes, rows);
   }
   return rows;

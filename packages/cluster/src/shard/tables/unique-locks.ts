@@ -37,6 +37,6 @@ export function completedRows(
   if (put === undefined) return undefined;
   const list = listOf(put);
   checkKeyColumn(table, keyColumn, key);
-  if (list.rows !== undefined && list.fits(table.schema)) return list.rows;
+  if (list.changes !== undefined && list.fits(table.schema)) return list.rows ?? table.completed(list, key);
   return conformRows(table, list.batch, keyColumn, key, true, () => isNew === true);
 }

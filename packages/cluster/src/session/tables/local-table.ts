@@ -1,0 +1,258 @@
+/**
+ * A declared table that a replica in this process has as of the transaction's snapshot (TX-67). `KeyedTable`
+ * reads it as in the embedded store: by row ids, without copies and without waiting. Writes stay in the
+ * transaction's buffer, since only an applied entry changes the table.
+ */
+import { KeyedTable, type Row } from "@khonsu/core";
+import {
+  completeRow,
+  countRows,
+  entryOf,
+  type Found,
+  keyOf,
+  type PendingRow,
+  selectRows,
+  type Table,
+  type TableReader,
+  withOwnRows,
+} from "@khonsu/core/internal";
+import {
+  type ClientRows,
+  emptyTable,
+  encodeQuery,
+  type HeapGuard,
+  heapOfRows,
+  type IndexQuery,
+  type IndexRange,
+  isSameKeyName,
+  rangeRead,
+  type SomeRowType,
+  type TableAccess,
+  type TableMetadata,
+  type TableSource,
+} from "@khonsu/core/tables";
+import type { ConflictPolicy, RowPolicy } from "@khonsu/core/transactions";
+import type { KeyValue, Rows } from "@khonsu/core/values";
+import type { LocalValue } from "../../ports/shard-access.ts";
+import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
+import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
+import { reportedFeatures, versionOfShard } from "../reported-versions.ts";
+import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
+import { SHARD_TABLES, ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
+import { TableOperation } from "./table-operation.ts";
+
+/** A partial record has a limited size, and beyond it whole rows cost a shard less than partial ones. */
+const PARTIAL_ROWS_MAX = 2048;
+
+type Handle = KeyedTable<Row, string, unknown>;
+
+/** The handle for a row type. Undefined if the table has to be reached as by any client. */
+export function localHandle(
+  state: ClusterState,
+  name: string,
+  type: SomeRowType,
+  policy: RowPolicy,
+): Handle | undefined {
+  if (!state.hasFinalSnapshot) return undefined;
+  let table = state.localTables?.get(name) as LocalTable | undefined;
+  if (table?.value.isKept() !== true) table = LocalTable.open(state, name);
+  return table?.handleFor(type, policy);
+}
+
+/** The methods that `LocalTable` serves need neither a whole value nor a new definition. */
+const sourceOf = (table: LocalTable): TableSource<TableOperation> => ({
+  ...SHARD_TABLES,
+  open: () => table,
+  declared: () => table.metadata,
+});
+
+class LocalTable implements TableAccess {
+  readonly exists = true;
+  readonly isCurrent = true;
+  readonly heap: HeapGuard;
+  readonly value: LocalValue;
+  readonly metadata: TableMetadata;
+  /** These two hold for one operation. */
+  table: Table;
+  buffer: ClientRows | undefined = undefined;
+  #snapshot = 0;
+  #written: WriteIntent | undefined = undefined;
+  readonly #state: ClusterState;
+  readonly #name: string;
+  readonly #rows: Rows;
+  /** The table without rows, to which buffers belong. It keeps no version in memory. */
+  readonly #columns: Table;
+  readonly #operation: TableOperation;
+  readonly #takesPartialRows: boolean;
+  #readRows: Map<KeyValue, unknown> | undefined = undefined;
+  #handle: { readonly type: SomeRowType; readonly policy: RowPolicy; readonly table: Handle } | undefined;
+
+  private constructor(state: ClusterState, name: string, value: LocalValue, rows: Rows) {
+    const { definition, keyColumn } = value.value;
+    const found = { key: name, version: value.version, definition, keyColumn };
+    this.metadata = state.tables.note(found, rows.schema);
+    this.heap = state.host;
+    this.value = value;
+    this.#state = state;
+    this.#name = name;
+    this.#rows = rows;
+    this.table = this.#columns = emptyTable(name, this.metadata.schema, this.metadata.definition, keyColumn!);
+    this.#operation = new TableOperation(state);
+    const { shards } = state.host;
+    const shard = shards.placement.shardOf(name);
+    this.#takesPartialRows = reportedFeatures(shards, shard).partialRecords;
+    // For later transactions, since the cluster may have been upgraded.
+    if (!this.#takesPartialRows && !state.isReadOnly)
+      void versionOfShard(state.host, shard, { wanted: PARTIAL_RECORDS_VERSION, mayCall: true });
+  }
+
+  /** The shard serves a read of all rows only if no prepared transaction can change any of them. */
+  static open(state: ClusterState, name: string): LocalTable | undefined {
+    const { host, tables } = state;
+    if (host.shards.readLocally === undefined || !state.supportsTables(name)) return undefined;
+    if (tables.isKnown(name) && tables.known(name)?.definition === undefined) return undefined;
+    const value = state.readLocally({ key: name, keyColumn: "", rows: [], query: WHOLE_TABLE_QUERY });
+    const rows = value?.value.definition === undefined ? undefined : value.value.table;
+    if (rows === undefined) return undefined;
+    const table = new LocalTable(state, name, value!, rows);
+    state.localTables = (state.localTables ?? new Map()).set(name, table);
+    return table;
+  }
+
+  /** Begins an operation. Undefined unless the type has the table's key, and only rows were written. */
+  handleFor(type: SomeRowType, policy: RowPolicy): Handle | undefined {
+    const state = this.#state;
+    const { keyColumn } = this.#columns;
+    const written = state.writes.get(this.#name);
+    if (written !== this.#written) {
+      const buffer = onlyRowsOf(written?.intent);
+      if (!isByRow(written?.intent, keyColumn) || buffer?.hasColumnsOf(this.#columns) === false)
+        return undefined;
+      this.#written = written;
+      this.buffer = buffer;
+    }
+    if (this.#handle?.type !== type || this.#handle.policy !== policy) {
+      if (!isSameKeyName(type.keyColumn, keyColumn)) return undefined;
+      const table = new KeyedTable(sourceOf(this), this.#operation, 0, this.#name, type as never, policy);
+      this.#handle = { type, policy, table: table as Handle };
+    }
+    ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
+    state.noteRead();
+    return this.#handle.table;
+  }
+
+  get writesWholeRows(): boolean {
+    return !this.#takesPartialRows || (this.buffer?.rows.length ?? 0) >= PARTIAL_ROWS_MAX;
+  }
+
+  /** A shard treats each read of rows as a read of the definition. */
+  noteRead(): void {}
+
+  noteRowType(type: SomeRowType): void {
+    this.#asClient().noteRowType(type);
+  }
+
+  /** As in `ShardTable`. */
+  noteRefusal(error: unknown): unknown {
+    return error;
+  }
+
+  rowIdOf(found: Found | undefined): number {
+    return typeof found === "number" ? found : -1;
+  }
+
+  find(key: KeyValue): Found | undefined {
+    const own = this.buffer?.find(key);
+    if (own !== undefined) own.isReadBack = true;
+    // A row that lacks cells takes them from the committed row.
+    if (own === undefined || own.cells?.includes(undefined) === true) {
+      this.#readRows ??= this.#state.reads.rows.rowsOf(this.#name, this.table.keyColumn, this.value.version);
+      this.#readRows.set(key, undefined);
+    }
+    if (own === undefined) return this.table.rowAt(key, this.#snapshot);
+    return own.cells && completeRow(this.#rows.reader(this.#name), own);
+  }
+
+  mayHave(key: KeyValue): boolean {
+    return this.#asClient().mayHave(key);
+  }
+
+  select(index: number, query: IndexQuery, isLookup = false): readonly Found[] {
+    const { buffer, table } = this;
+    const found = selectRows(this.#reader(), index, query, table.indexes[index]!.exactKeyOf(query));
+    if (query.limit === 0) return found;
+    if (found.length > UNCOUNTED_ROWS_MAX) {
+      const bytes = (this.#rows.byteLength * found.length) / Math.max(found.length, this.#rows.numRows);
+      this.heap.checkHeap(heapOfRows(found.length, table.schema.fields.length, bytes));
+    }
+    // A read that stopped at its limit depends only on the range up to its last row (TB-8).
+    const end = found.length === query.limit ? entryOf(table, index, found.at(-1)!) : undefined;
+    const range = rangeRead(query, end);
+    this.#state.reads.rows.addQuery(this.#name, table.keyColumn, encodeQuery({ ...query, ...range }));
+    if (!isLookup) this.#noteLockable({ query, range, found, source: table }, buffer);
+    if (buffer !== undefined) this.#noteReadBack(found);
+    return found;
+  }
+
+  count(index: number, range: IndexRange): number {
+    const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
+    const reader = this.#reader();
+    this.#state.reads.rows.addQuery(this.#name, this.table.keyColumn, encodeQuery(query));
+    this.#noteLockable({ query, range, found: [] }, undefined);
+    if (this.buffer !== undefined) this.#noteReadBack(withOwnRows(reader, index, query, []));
+    return countRows(reader, index, range);
+  }
+
+  write(row: PendingRow, policy: ConflictPolicy): void {
+    this.#addKeyCells(row);
+    // Row ids differ between replicas.
+    row.seenRowId = -1;
+    const isContinued = this.buffer !== undefined && policy === this.#written!.policy;
+    if (isContinued && this.#written === this.#state.writes.get(this.#name)) {
+      this.buffer!.write(row, this.#state.writes);
+      return;
+    }
+    const client = this.#asClient();
+    client.write(row, policy);
+    this.#written = this.#state.writes.get(this.#name);
+    this.buffer = client.buffer;
+  }
+
+  /** An update has none, and a shard finds its row by them. */
+  #addKeyCells(row: PendingRow): void {
+    const { primary, rows } = this.table;
+    const { positions } = primary.layout;
+    const { cells, key, seenRowId } = row;
+    if (cells === undefined || cells[positions[0]!] !== undefined) return;
+    const found =
+      seenRowId >= 0
+        ? seenRowId
+        : (this.buffer?.find(key!)?.cells ?? this.table.rowAt(key!, this.#snapshot)!);
+    const keyed = cells as unknown[];
+    for (const at of positions) keyed[at] = typeof found === "number" ? rows.cell(found, at) : found[at];
+  }
+
+  #reader(): TableReader {
+    return this.#rows.reader(this.#name, this.buffer);
+  }
+
+  #asClient(): ShardTable {
+    const { keyColumn, schema } = this.#columns;
+    return new ShardTable(this.#operation, this.#name, keyColumn, schema);
+  }
+
+  #noteLockable(read: IndexRead, own: ClientRows | undefined): void {
+    const { isReadOnly, reads } = this.#state;
+    if (!isReadOnly) reads.lockable.add(new IndexRows(this.#name, this.#columns, read, own));
+  }
+
+  #noteReadBack(found: readonly Found[]): void {
+    for (const row of found) {
+      // The transaction's own rows are never given by their ids.
+      const own = typeof row === "number" ? undefined : this.buffer!.find(keyOf(this.table, row)!);
+      if (own !== undefined) own.isReadBack = true;
+    }
+  }
+}
