@@ -1,6 +1,7 @@
 /** The limits of a running app, and its view of the platform. */
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { CallError } from "./errors.ts";
+import { type WorkClock, workClockOf } from "./execution/batch-time.ts";
 import { StuckCalls } from "./execution/stuck-calls.ts";
 import type { Supervisor } from "./execution/supervisor.ts";
 import { Validations } from "./execution/validations.ts";
@@ -19,7 +20,7 @@ export interface AppLimits {
   readonly batchCallsMax: number;
   /** A batch takes no further call once its rows and replies have about this size. Default: 1 MiB. */
   readonly batchBytesMax: number;
-  /** A batch takes no further call after this many milliseconds. Default: 20. */
+  /** A batch takes no further call after this many milliseconds of work or waiting. Default: 20. */
   readonly batchMs: number;
   /** A call whose reads delay its batch for this many milliseconds runs alone. Default: 250. */
   readonly stallMs: number;
@@ -56,6 +57,7 @@ export interface Environment {
   readonly wallClock: () => number;
   readonly onEvent: (event: AppEvent) => void;
   readonly nextTurn: NextTurn;
+  readonly workClock: WorkClock;
   /** Defined in a node that owns its process. */
   readonly supervisor: Supervisor | undefined;
   /** Defined together with the supervisor. */
@@ -92,7 +94,8 @@ export function environmentOf(options: StartAppOptions, supervisor?: Supervisor)
   const nextTurn = supervisor?.nextTurn ?? nextTurnOf(runtime);
   const stuck = new StuckCalls(runtime);
   const validations = supervisor && new Validations(supervisor, stuck);
-  return { limits, runtime, wallClock, onEvent, nextTurn, supervisor, validations, stuck };
+  const workClock = workClockOf(runtime);
+  return { limits, runtime, wallClock, onEvent, nextTurn, workClock, supervisor, validations, stuck };
 }
 
 function printError(event: AppEvent): void {

@@ -235,7 +235,7 @@ test("a batch that keeps conflicting is halved", async () => {
   const conflict: Body = async (context) => {
     await add(context, "bob", 1);
     // Unlike `transact`, a manual commit does not let a transaction that keeps losing go first.
-    const rival = subject.store.begin({});
+    const rival = (subject.store as Khonsu).begin();
     rival.table("accounts", Account).upsert({ owner: "bob", balance: 0 });
     void rival.commit();
   };

@@ -1,6 +1,7 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
+import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
 import { type Call, failureReply } from "./call.ts";
 import { CallScope } from "./call-scope.ts";
@@ -35,7 +36,8 @@ export async function runBatch(
   const { limits, runtime, stuck, supervisor } = environment;
   const outcomes = new BatchOutcomes(log, tx);
   const replies: (string | undefined)[] = [];
-  let endsAt: number | undefined;
+  let time: BatchTime | undefined;
+  let hasBegun = false;
   let bytes = 0;
   for (const call of calls) {
     if (call.position?.mayJoin(replies) === false) {
@@ -46,9 +48,10 @@ export async function runBatch(
     const finding = key === undefined ? undefined : outcomes.find(key);
     let reply = finding instanceof Promise ? await finding : finding;
     // The further calls continue in the same turn, or in one that the store or their scope has isolated.
-    if (endsAt === undefined && supervisor !== undefined) await isolate(supervisor);
+    if (!hasBegun && supervisor !== undefined) await isolate(supervisor);
+    hasBegun = true;
     // Otherwise a busy node would read the outcomes, and then have time for only one call.
-    endsAt ??= runtime.now() + limits.batchMs;
+    if (calls.length > 1) time ??= new BatchTime(runtime, environment.workClock, limits.batchMs);
     if (reply === undefined && stuck.has(call)) {
       reply = errorReply(new StuckError(call.name));
       if (key !== undefined) outcomes.add(key, reply);
@@ -74,7 +77,7 @@ export async function runBatch(
       call.position.includedIn = replies;
     replies.push(reply ?? ALONE);
     bytes += reply?.length ?? 0;
-    if (bytes >= limits.batchBytesMax || runtime.now() >= endsAt) break;
+    if (bytes >= limits.batchBytesMax || time?.isUsedUp === true) break;
   }
   outcomes.finish();
   return replies;
