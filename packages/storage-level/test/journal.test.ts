@@ -218,7 +218,8 @@ test("LevelDB is given a batch only after the journal has it, and in order", asy
   const order: string[] = [];
   const database = {
     ...memoryDatabase(),
-    batch: async ([operation]: BatchOperation[]) => void order.push(`LevelDB ${operation!.key[0]}`),
+    batch: async (operations: BatchOperation[]) =>
+      void order.push(...operations.map(({ key }) => `LevelDB ${key[0]}`)),
   };
   const journaled = await JournaledDatabase.create(root, { database, flush: async () => {} });
   for (const key of [1, 2, 3]) {

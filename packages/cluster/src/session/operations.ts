@@ -88,7 +88,7 @@ export function toRowsOperation(
 }
 
 /**
- * TX-66: a write whose rows are one partial record, whichever cells each has. Undefined if they do not suit one.
+ * TX-66: a write whose rows are one partial record. Undefined if they do not suit one.
  *
  * @param table the metadata at the snapshot, after which any other definition is a conflict
  */

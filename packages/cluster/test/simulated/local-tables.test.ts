@@ -1,4 +1,4 @@
-/** A session inside a node reads its replica's tables in place, with the results of any other store (TX-67). */
+/** A session inside a node reads its replica's tables in place, with the results of any store (TX-67). */
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
 import { RowList } from "@khonsu/core/tables";
 import { Int32, Utf8 } from "apache-arrow";

@@ -23,7 +23,11 @@ export interface JournalLimits {
   readonly gatheredBytes?: number;
 }
 
-export const JOURNAL_LIMITS: JournalLimits = { fileBytesMax: 2 ** 23, batchBytesMax: 2 ** 20, gatheredBytes: 2 ** 18 };
+export const JOURNAL_LIMITS: JournalLimits = {
+  fileBytesMax: 2 ** 23,
+  batchBytesMax: 2 ** 20,
+  gatheredBytes: 2 ** 18,
+};
 
 /** How far a journal has been written. No part of it ever decreases. */
 export interface JournalExtent {

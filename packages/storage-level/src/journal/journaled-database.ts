@@ -41,6 +41,7 @@ export class JournaledDatabase implements LevelDatabase {
   /** The number of batches that are in the journal but not in LevelDB. */
   #unapplied = 0;
   #isApplicationDue = false;
+  #hasFailed = false;
 
   private constructor(below: Below, journal: Journal, limits: JournalLimits) {
     this.#below = below;
@@ -95,7 +96,7 @@ export class JournaledDatabase implements LevelDatabase {
       this.#pendingBytes + bytes >= (this.#limits.gatheredBytes ?? 0) ||
       (this.#pending?.length ?? 0) + operations.length >= GATHERED_OPERATIONS_MAX;
     // LevelDB stays at most two of its batches behind, which bounds the memory.
-    if (isDue) await this.#applied;
+    if (isDue || this.#hasFailed) await this.#applied;
     this.#gather(operations, bytes);
     if (!isDue || this.#isApplicationDue) return;
     this.#isApplicationDue = true;
@@ -159,7 +160,9 @@ export class JournaledDatabase implements LevelDatabase {
     this.#pendingBytes = 0;
     this.#applied = this.#applied.then(() => this.#hand(operations));
     // A later batch reports the error.
-    this.#applied.catch(() => {});
+    this.#applied.catch(() => {
+      this.#hasFailed = true;
+    });
     return this.#applied;
   }
 
