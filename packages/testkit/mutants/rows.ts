@@ -225,8 +225,8 @@ const mutants: readonly Mutant[] = [
     trial: LOCAL,
     description: "A row that is read in the replica's table is not certified.",
     file: "packages/cluster/src/session/tables/local-table.ts",
-    search: "if (own === undefined || own.cells?.includes(undefined) === true) {",
-    replace: "if (own?.cells?.includes(undefined) === true) {",
+    search: "if (own === undefined || lacksCells(own)) this",
+    replace: "if (own !== undefined && lacksCells(own)) this",
   },
   {
     name: "tx-58-steps-apart",

@@ -145,7 +145,8 @@ type Shape = Pick<RecordBatch, "numRows" | "schema">;
 function shapesOf(payload: Uint8Array): readonly Shape[] {
   if (!RowList.isRecord(payload)) return payload.length === 0 ? [] : decodeBatches(payload);
   const list = listOf(payload);
-  return [{ numRows: list.changes!.length, schema: list.schema }];
+  // Any cell of a partial record may be missing, and is then a null in a new row.
+  return [{ numRows: list.changes!.length, schema: list.isPartial ? list.schema.selectAt([]) : list.schema }];
 }
 
 /** In an Arrow stream, a row has at least one byte. */

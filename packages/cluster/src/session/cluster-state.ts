@@ -150,8 +150,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
   claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  /** Whether its commit uploads rows. A piece of an upload may be too small for a partial record. */
-  isUploading = false;
+  /**
+   * False once its commit uploads rows, since a piece may be too small for such a record. Also false once the
+   * commit has advanced the snapshot, at which a table may have other columns.
+   */
+  sendsPartialRecords = true;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */

@@ -182,6 +182,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
       tx.refusal = "conflict";
       if (await checkBaselines(tx, intended, refusal)) {
         tx.refusal = undefined;
+        tx.sendsPartialRecords = false;
         continue;
       }
     }

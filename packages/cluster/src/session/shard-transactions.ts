@@ -175,7 +175,7 @@ function toMergeWrite(
     return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
   const features = reportedFeatures(tx.host.shards, shard);
   const isAtSnapshot = tx.snapshot !== undefined && !tx.isBlind;
-  if (step instanceof ClientRows && isAtSnapshot && given.isEnsured !== true && !tx.isUploading) {
+  if (step instanceof ClientRows && isAtSnapshot && given.isEnsured !== true && tx.sendsPartialRecords) {
     const operation = toPartialOperation(given, step, tx.tables.known(key), features);
     if (operation !== undefined) return writeOf(given, operation, undefined);
   }

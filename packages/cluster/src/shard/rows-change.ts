@@ -38,23 +38,28 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
 const REMEMBERED_BYTES_MAX = 2 ** 17;
 /** A transaction may put and delete rows of several tables. */
 const REMEMBERED_LISTS = 16;
-const recent: { bytes: Uint8Array; readonly list: RowList }[] = [];
+const recent: { bytes: Uint8Array; readonly list: RowList; awaitsEntry: boolean }[] = [];
 let oldest = 0;
 
 /** The rows of a change. A replica needs them to certify the change, to lock its rows and to apply it. */
 export function listOf(bytes: Uint8Array): RowList {
   for (const each of recent) if (each.bytes === bytes) return each.list;
-  // A leader sees the bytes of a request again in its log entry.
-  const equal = RowList.isPartial(bytes) ? recent.find((each) => areEqual(each.bytes, bytes)) : undefined;
-  if (equal === undefined) return rememberList(bytes, new RowList(bytes));
+  const equal = recent.find((each) => each.awaitsEntry && areEqual(each.bytes, bytes));
+  if (equal === undefined) return rememberList(bytes, new RowList(bytes), false);
   equal.bytes = bytes;
+  equal.awaitsEntry = false;
   return equal.list;
 }
 
-/** Spares a replica in this process the decoding of rows that a session has just encoded. */
-export function rememberList(bytes: Uint8Array, list: RowList): RowList {
+/**
+ * Spares a replica in this process the decoding of rows that a session has just encoded.
+ *
+ * @param awaitsEntry whether it also stands for the next equal bytes, which are those of the log entry.
+ *   Further replicas in the process, as in the simulator, decode their own.
+ */
+export function rememberList(bytes: Uint8Array, list: RowList, awaitsEntry = true): RowList {
   if (bytes.length > REMEMBERED_BYTES_MAX) return list;
-  recent[oldest] = { bytes, list };
+  recent[oldest] = { bytes, list, awaitsEntry };
   oldest = (oldest + 1) % REMEMBERED_LISTS;
   return list;
 }

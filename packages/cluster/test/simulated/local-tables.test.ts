@@ -159,6 +159,29 @@ test.each(READS)("%s stays as in the snapshot, and conflicts only with a change 
   }),
 );
 
+test("a range that shows the committed cells of an own row has read them, even after a rollback", () =>
+  inNode(async (transact) => {
+    const change: Body = (rival) => rival.table("t", Item).update([1, "x"], { note: "new" });
+    const seen: unknown[] = [];
+    await transact(async (tx) => {
+      await tx.has("other");
+      tx.savepoint("s");
+      tx.table("t", Narrow).upsert({ a: 1, b: "x", size: 50 });
+      seen.push(
+        (
+          await tx
+            .table("t", Item)
+            .by("bySize")
+            .page({ prefix: [50] })
+        ).rows[0]!.note,
+      );
+      tx.rollbackTo("s");
+      if (seen.length === 1) await transact(change);
+      await tx.table("t", Item).update([11, "x"], { note: "own" });
+    });
+    expect(seen).toEqual(["n1", "new"]);
+  }));
+
 test("more updates than a partial record holds are committed", () =>
   inNode(async (transact) => {
     const ids = range(100, 5100);

@@ -44,6 +44,8 @@ interface RecordLimits {
 const WHOLE_LIMITS: RecordLimits = { bytes: 2 ** 16, rows: 256 };
 /** A shard applies a larger change in slices, which it takes from a batch. */
 const PARTIAL_LIMITS: RecordLimits = { bytes: 2 ** 17 - 1, rows: 4096 };
+/** A decoded row takes memory for each column, although it may lack nearly all cells. */
+const CELLS_MAX = 2 ** 18;
 /** A null takes two bytes in a record, and the width of its column in a table. */
 const COLUMN_WIDTH_MAX = 256;
 const KNOWN_COLUMNS_MAX = 64;
@@ -209,12 +211,13 @@ export class RowList {
       if (this.#bytes.length > limits.bytes) throw new RangeError("it is too long");
       const reader = new ByteReader(this.#bytes, MARK.length);
       const columns = columnsAt(reader);
+      const count = RowList.rowCountOf(this.#bytes);
+      if (!hasRoom(limits, count, columns.types.length)) throw new RangeError(`it has ${count} rows`);
       const rows = decodeChanges(reader, columns.types.length).map(({ rowId, cells }) => {
         if (rowId < 0 && cells !== undefined && fits(cells, columns.types, columns.schema, isPartial))
           return cells;
         throw new RangeError("a change is not a row with a fitting value for each column");
       });
-      if (rows.length === 0 || rows.length > limits.rows) throw new RangeError(`it has ${rows.length} rows`);
       if (!reader.isAtEnd) throw new RangeError("bytes follow its end");
       this.#record = { columns, rows };
       return this.#record;
@@ -226,6 +229,10 @@ export class RowList {
 
 function notRows(cause: unknown): KhonsuError {
   return new KhonsuError("KHONSU_STORAGE_CORRUPT", "Cannot decode rows: not a change record", { cause });
+}
+
+function hasRoom(limits: RecordLimits, rows: number, columns: number): boolean {
+  return rows > 0 && rows <= limits.rows && rows * columns <= CELLS_MAX;
 }
 
 function shortSchemaOf(schema: Schema): Uint8Array | undefined {
@@ -242,7 +249,7 @@ function encodeRecord(
   limits: RecordLimits,
 ): Uint8Array | undefined {
   const types = recordTypesOf(schema);
-  if (rows.length === 0 || rows.length > limits.rows || types === undefined) return undefined;
+  if (types === undefined || !hasRoom(limits, rows.length, types.length)) return undefined;
   if (sizeOfCell(rows as readonly CellRow[]) > limits.bytes) return undefined;
   if (!rows.every((cells) => fits(cells, types, schema, mark === PARTIAL_MARK))) return undefined;
   writer.clear();

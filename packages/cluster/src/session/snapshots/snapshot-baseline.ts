@@ -19,7 +19,7 @@ type Conflict = Extract<Refusal, { kind: "conflict" }>;
 export function withoutUncheckedResolutions(tx: ClusterState, requests: Requests): Requests {
   let changed: Map<number, ShardTransaction> | undefined;
   for (const [shard, request] of requests) {
-    if (!request.writes.some(mayBeAltered) || isChecked(tx, partIn(shard, request))) continue;
+    if (!request.writes.some(mayBeAltered) || isChecked(tx, partIn(tx, shard, request))) continue;
     changed ??= new Map(requests);
     changed.set(shard, { ...request, writes: request.writes.map(failing) });
   }
@@ -44,7 +44,7 @@ export async function checkBaselines(
   if (!isResolved && tx.isManaged) return false;
   const parts = Array.from(requests)
     .filter(([, { writes }]) => writes.some(isBasedOnSnapshot))
-    .map(([shard, request]) => partIn(shard, request))
+    .map(([shard, request]) => partIn(tx, shard, request))
     .filter((part) => !isChecked(tx, part));
   const limits = await Promise.all(parts.map((part) => limitOf(tx, part, refusal)));
   const limit = Math.max(0, ...limits.map((each) => each ?? 0)) as CommitTimestamp;
@@ -69,8 +69,10 @@ async function limitOf(
   return tx.snapshot;
 }
 
-function partIn(shard: number, { epoch }: ShardTransaction): Part {
-  return { ...partOf(undefined, shard, undefined), epoch };
+function partIn(tx: ClusterState, shard: number, { epoch }: ShardTransaction): Part {
+  const { keys } = tx.host.shards.placement;
+  // The key map may have changed since the request was made.
+  return { ...partOf(keys?.epochOf(shard) === epoch ? keys : undefined, shard, undefined), epoch };
 }
 
 function isChecked(tx: ClusterState, part: Part): boolean {

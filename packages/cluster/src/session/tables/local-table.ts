@@ -68,6 +68,10 @@ const sourceOf = (table: LocalTable): TableSource<TableOperation> => ({
   declared: () => table.metadata,
 });
 
+function lacksCells({ cells }: PendingRow): boolean {
+  return cells?.includes(undefined) === true;
+}
+
 class LocalTable implements TableAccess {
   readonly exists = true;
   readonly isCurrent = true;
@@ -87,6 +91,8 @@ class LocalTable implements TableAccess {
   readonly #operation: TableOperation;
   readonly #takesPartialRows: boolean;
   #readRows: Map<KeyValue, unknown> | undefined = undefined;
+  /** The revision of the buffer at which `#readRows` had all its rows that lack cells. */
+  #notedAt = -1;
   #handle: { readonly type: SomeRowType; readonly policy: RowPolicy; readonly table: Handle } | undefined;
 
   private constructor(state: ClusterState, name: string, value: LocalValue, rows: Rows) {
@@ -132,6 +138,7 @@ class LocalTable implements TableAccess {
         return undefined;
       this.#written = written;
       this.buffer = buffer;
+      this.#notedAt = -1;
     }
     if (this.#handle?.type !== type || this.#handle.policy !== policy) {
       if (!isSameKeyName(type.keyColumn, keyColumn)) return undefined;
@@ -167,10 +174,7 @@ class LocalTable implements TableAccess {
     const own = this.buffer?.find(key);
     if (own !== undefined) own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (own === undefined || own.cells?.includes(undefined) === true) {
-      this.#readRows ??= this.#state.reads.rows.rowsOf(this.#name, this.table.keyColumn, this.value.version);
-      this.#readRows.set(key, undefined);
-    }
+    if (own === undefined || lacksCells(own)) this.#noteRow(key);
     if (own === undefined) return this.table.rowAt(key, this.#snapshot);
     return own.cells && completeRow(this.#rows.reader(this.#name), own);
   }
@@ -181,7 +185,7 @@ class LocalTable implements TableAccess {
 
   select(index: number, query: IndexQuery, isLookup = false): readonly Found[] {
     const { buffer, table } = this;
-    const found = selectRows(this.#reader(), index, query, table.indexes[index]!.exactKeyOf(query));
+    const found = selectRows(this.#rangeReader(), index, query, table.indexes[index]!.exactKeyOf(query));
     if (query.limit === 0) return found;
     if (found.length > UNCOUNTED_ROWS_MAX) {
       const bytes = (this.#rows.byteLength * found.length) / Math.max(found.length, this.#rows.numRows);
@@ -198,7 +202,7 @@ class LocalTable implements TableAccess {
 
   count(index: number, range: IndexRange): number {
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
-    const reader = this.#reader();
+    const reader = this.#rangeReader();
     this.#state.reads.rows.addQuery(this.#name, this.table.keyColumn, encodeQuery(query));
     this.#noteLockable({ query, range, found: [] }, undefined);
     if (this.buffer !== undefined) this.#noteReadBack(withOwnRows(reader, index, query, []));
@@ -211,13 +215,18 @@ class LocalTable implements TableAccess {
     row.seenRowId = -1;
     const isContinued = this.buffer !== undefined && policy === this.#written!.policy;
     if (isContinued && this.#written === this.#state.writes.get(this.#name)) {
-      this.buffer!.write(row, this.#state.writes);
+      const buffer = this.buffer!;
+      const isNoted =
+        this.#notedAt === buffer.revision && (!lacksCells(row) || this.#readRows?.has(row.key!));
+      buffer.write(row, this.#state.writes);
+      if (isNoted) this.#notedAt = buffer.revision;
       return;
     }
     const client = this.#asClient();
     client.write(row, policy);
     this.#written = this.#state.writes.get(this.#name);
     this.buffer = client.buffer;
+    this.#notedAt = -1;
   }
 
   /** An update has none, and a shard finds its row by them. */
@@ -234,8 +243,19 @@ class LocalTable implements TableAccess {
     for (const at of positions) keyed[at] = typeof found === "number" ? rows.cell(found, at) : found[at];
   }
 
-  #reader(): TableReader {
-    return this.#rows.reader(this.#name, this.buffer);
+  #noteRow(key: KeyValue): void {
+    this.#readRows ??= this.#state.reads.rows.rowsOf(this.#name, this.table.keyColumn, this.value.version);
+    this.#readRows.set(key, undefined);
+  }
+
+  /** Whether an own row is in a range depends on the committed cells that it keeps, so these are read. */
+  #rangeReader(): TableReader {
+    const { buffer } = this;
+    if (buffer?.isPartial === true && this.#notedAt !== buffer.revision) {
+      for (const row of buffer.rows) if (row.key !== null && lacksCells(row)) this.#noteRow(row.key);
+      this.#notedAt = buffer.revision;
+    }
+    return this.#rows.reader(this.#name, buffer);
   }
 
   #asClient(): ShardTable {

@@ -37,7 +37,7 @@ export class CommitUploads {
 
   constructor(tx: ClusterState) {
     this.#tx = tx;
-    tx.isUploading = true;
+    tx.sendsPartialRecords = false;
   }
 
   /** Whether a commit of these requests needs an upload, as far as that is known before it is sent. */

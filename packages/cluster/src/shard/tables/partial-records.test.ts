@@ -73,6 +73,18 @@ test("a schema without a short form is sent as an Arrow message", () => {
   expect([list.changes, list.rows, list.fits(schema)]).toEqual([[[5, _]], _, true]);
 });
 
+test("a record whose decoded rows would be far larger than its bytes is neither made nor decoded", () => {
+  const schema = new Schema(Array.from({ length: 1024 }, (_, i) => new Field(`c${i}`, new Int32(), true)));
+  const row = Array(1024).fill(_);
+  expect(RowList.encodePartial(schema, Array(257).fill(row))).toBe(_);
+  // The record ends with its count, and two zeros for each empty row.
+  const header = RowList.encodePartial(schema, [row])!.subarray(0, -3);
+  const listOf = (count: number) =>
+    new RowList(Uint8Array.of(...header, 128 + (count % 128), count >> 7, ...Array(2 * count).fill(0)));
+  expect(listOf(256).changes).toHaveLength(256);
+  expect(() => listOf(257).changes).toThrow("Cannot decode rows");
+});
+
 test("it is refused below its feature version", () => {
   expect(logOf(PARTIAL_RECORDS_VERSION - 1).commit(partial([[1, _, 7, _]]))).toBe("KHONSU_STORAGE_CORRUPT");
   const log = logOf();
