@@ -1,4 +1,5 @@
 /** Raises the target shard of a key migration to the feature version that the keys need (TX-38). */
+import { ClusterError } from "../errors.ts";
 import type { ShardRequest } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
 import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/feature-versions.ts";
@@ -25,10 +26,12 @@ export class TargetVersion {
     // Nodes whose highest feature is rows read their chunks at any version, and switch when a client requests
     // it.
     if (version === ROWS_VERSION && this.#requested >= version) return;
-    await this.#request(version);
-    if (version > ROWS_VERSION && this.#known < version) {
-      throw new Error(`Shard ${this.#shard} has not switched to feature version ${version}`);
-    }
+    const hasResponded = await this.#request(version);
+    if (version <= ROWS_VERSION || this.#known >= version) return;
+    if (hasResponded) throw new Error(`Shard ${this.#shard} has not switched to feature version ${version}`);
+    throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach shard ${this.#shard}, to which keys move`, {
+      retryable: true,
+    });
   }
 
   /** Whether the target accepts a chunk in fragments. It switches if all nodes support them. */
@@ -38,12 +41,13 @@ export class TargetVersion {
     return isKnown();
   }
 
-  async #request(atLeast: number): Promise<void> {
+  /** Resolves with whether the target has responded. */
+  async #request(atLeast: number): Promise<boolean> {
     this.#requested = Math.max(this.#requested, atLeast);
     const hasResponded = await this.#call({ kind: "featureVersion", isOfNode: false, atLeast });
     // Earlier releases reject `atLeast`.
-    if (!hasResponded && atLeast === ROWS_VERSION)
-      await this.#call({ kind: "featureVersion", isOfNode: false });
+    if (hasResponded || atLeast !== ROWS_VERSION) return hasResponded;
+    return this.#call({ kind: "featureVersion", isOfNode: false });
   }
 
   async #call(request: ShardRequest): Promise<boolean> {
