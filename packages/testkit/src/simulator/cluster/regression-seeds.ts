@@ -40,4 +40,8 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
       "reads of rows went to a new shard without their feature version, and no replica could decode them",
   },
   { seed: "130626cc11ba-203", found: "all bootstrap nodes left, and the simulated clients tried no other" },
+  {
+    seed: "112c32c3edc5-290",
+    found: "a migration reported a target that was down as one of an earlier release",
+  },
 ];

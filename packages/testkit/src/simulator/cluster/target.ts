@@ -248,9 +248,11 @@ class ClusterSimulation {
 
   #requireNoFailure(): void {
     if (this.#cluster.failure !== undefined) throw this.#cluster.failure;
-    for (const { error, group, node } of this.#cluster.problems) {
+    for (const { error, group, isOfMigration, node } of this.#cluster.problems) {
       const code = error instanceof Error && "code" in error ? error.code : undefined;
       if (EXPECTED_PROBLEMS.has(code)) continue;
+      // Faults can take a shard's majority for longer than a request waits. The migration then resumes.
+      if (isOfMigration === true && code === "KHONSU_UNAVAILABLE") continue;
       throw new SimulationFailure(
         "crash",
         String(code ?? "exception"),

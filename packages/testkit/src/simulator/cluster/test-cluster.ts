@@ -125,7 +125,12 @@ export class TestCluster {
   /** Every node that was ever started. */
   readonly ids: number[] = [];
   /** Errors of replicas by node: a replica could not be opened, or was fenced. */
-  readonly problems: { readonly node: number; readonly group: number; readonly error: unknown }[] = [];
+  readonly problems: {
+    readonly node: number;
+    readonly group: number;
+    readonly error: unknown;
+    readonly isOfMigration?: boolean;
+  }[] = [];
   /**
    * The first failed check. The code under test may catch what a check throws, so the failure is kept here.
    */
@@ -341,7 +346,8 @@ export class TestCluster {
         if (!process.isOver) disk.delete(group);
       },
       onProblem: (group, error) => this.problems.push({ node: id, group, error }),
-      onMigrationProblem: (group, error) => this.problems.push({ node: id, group, error }),
+      onMigrationProblem: (group, error) =>
+        this.problems.push({ node: id, group, error, isOfMigration: true }),
     });
     if (process.isOver) return;
     this.trace.add(runtime.scheduler.nowUs, id, "starts");
