@@ -6,6 +6,7 @@ import { batchesOfContents, batchOfContents, contentsOf, definitionOf, type Valu
 import { keyNameAfter } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import { continueHistory } from "../table/change-history.ts";
 import type { MergeOperation } from "../transaction/merge-operation.ts";
 import {
   definingValue,
@@ -143,7 +144,10 @@ function changesSince(
       ? differenceAfter(value, isSameTable ? since : undefined, snapshot)
       : differenceSince(state.host, name, value, version, since);
   // This counts as the read, and reports what the transaction's rows violate.
-  if (entry !== undefined) readContents(state, scope, name);
+  const written = entry && readContents(state, scope, name);
+  // The rows may have been appended before the history began, and the commit will install this result.
+  if (written !== undefined && !(value instanceof Table))
+    continueHistory(value, written, written.numRows, { changed: [] });
   const committed = async () => {
     state.checkUsable(scope);
     const isCurrent = timestampOf(state, readCommitted(state, name, true)) === version;
