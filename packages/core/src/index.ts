@@ -23,10 +23,12 @@ export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/tim
 export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
+export { createdAt, serial, uuid, withDefault } from "./row-codec/column-defaults.ts";
 export {
   type Column,
   type Columns,
   type ColumnType,
+  type DefaultedOf,
   date,
   decimal,
   list,
@@ -36,10 +38,12 @@ export {
   struct,
   type ValueOf,
   vector,
+  type WithDefault,
 } from "./row-codec/column-types.ts";
 export type {
   AnyLength,
   BoundOf,
+  Defaulted,
   IfUnknown,
   IndexValues,
   IndexValuesOf,
@@ -63,6 +67,19 @@ export {
   type RowTypeOptions,
   rowType,
 } from "./row-codec/row-type.ts";
+export type {
+  Check,
+  ColumnDefault,
+  Comparison,
+  Condition,
+  Constant,
+  DefaultOptions,
+  Reference,
+  ReferenceOptions,
+  RuleOptions,
+  RuleValue,
+  TableRules,
+} from "./row-codec/rules.ts";
 export { type Runtime, systemRuntime } from "./runtime.ts";
 export { MemoryStorage } from "./storage/memory-storage.ts";
 export type {
@@ -86,6 +103,7 @@ export type { TransactionOptions, TransactOptions } from "./transaction/options.
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
 export type {
   IndexContext,
+  Inserted,
   NewRow,
   Page,
   PageOptions,

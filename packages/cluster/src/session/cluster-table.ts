@@ -3,8 +3,10 @@
  * `KeyedTable`, which documents them, in call order.
  */
 import {
+  type Defaulted,
   type IndexContext,
   type IndexValues,
+  type Inserted,
   isKhonsuError,
   KeyedTable,
   type NewRow,
@@ -204,8 +206,13 @@ export class ClusterTable<
    * await client.transact((tx) => tx.table("orders", Order).insert({ id: 7, customer: 42, total: 1050 }));
    * ```
    */
-  insert(row: R | NewRow<R>): Promise<void> {
-    return this.#write((table, given) => table.insert(given), row as Row, storedWholeRow, keyOfRow);
+  insert(row: R | NewRow<R, Defaulted<X>>): Promise<Inserted<K, Key, X>> {
+    return this.#write(
+      (table, given) => table.insert(given) as Inserted<K, Key, X>,
+      row as Row,
+      storedWholeRow,
+      keyOfRow,
+    );
   }
 
   /**
@@ -219,7 +226,7 @@ export class ClusterTable<
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
    * column. The table is left unchanged.
    */
-  upsert(row: R | NewRow<R>): void {
+  upsert(row: R | NewRow<R, Defaulted<X>>): void {
     this.#state.checkWritable(this.#scope);
     const type = this.#type?.storedType;
     const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);

@@ -10,7 +10,14 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
 import { KhonsuError } from "../errors.ts";
-import type { BoundOf, IfUnknown, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
+import type {
+  BoundOf,
+  Defaulted,
+  IfUnknown,
+  IndexValues,
+  TableValues,
+  Unchecked,
+} from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
@@ -19,6 +26,7 @@ import type { ConflictPolicy, RowPolicy } from "../transaction/conflict-policy.t
 import { mergePolicy } from "../transaction/options.ts";
 import type {
   IndexContext,
+  Inserted,
   NewRow,
   Page,
   PageOptions,
@@ -158,7 +166,7 @@ export class KeyedTable<
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists; the errors
    * of `upsert`.
    */
-  insert(row: R | NewRow<R>): void {
+  insert(row: R | NewRow<R, Defaulted<X>>): Inserted<K, Key, X> {
     this.#state.checkWritable(this.#scope);
     const open = this.#openToAdd(row);
     const { table } = open;
@@ -175,6 +183,7 @@ export class KeyedTable<
     checkUnique(open, pending.key!, pending.cells!, undefined);
     pending.origin = "insert";
     open.write(pending, this.#policy);
+    return undefined as Inserted<K, Key, X>;
   }
 
   /**
@@ -188,7 +197,7 @@ export class KeyedTable<
    * @throws KhonsuError `KHONSU_INVALID_BATCH` if a column cannot hold its value, or a property has no
    * column; `KHONSU_SCHEMA_MISMATCH`. The table is left unchanged.
    */
-  upsert(row: R | NewRow<R>): void {
+  upsert(row: R | NewRow<R, Defaulted<X>>): void {
     this.#state.checkWritable(this.#scope);
     const open = this.#openToAdd(row);
     const binding = this.#bind(open);

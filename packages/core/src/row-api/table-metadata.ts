@@ -5,6 +5,7 @@ import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
+import { normalRules } from "../row-codec/rule-options.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import { keyColumnOf } from "../values/rows-by-key.ts";
@@ -49,6 +50,8 @@ export function describeTable(
     indexes: Object.fromEntries(indexes),
     rowCount,
     isDeclared: definition !== undefined,
+    // The caller may change its copy.
+    ...(definition?.rules === undefined ? {} : { rules: normalRules(definition.rules) }),
   };
 }
 

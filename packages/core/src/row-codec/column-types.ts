@@ -18,6 +18,7 @@ import {
 import { integerOfWords } from "../arrow/read-column.ts";
 import { KhonsuError } from "../errors.ts";
 import { isDate } from "../value-kinds.ts";
+import type { DefaultOptions } from "./rules.ts";
 
 /** An Arrow type whose values a row holds as `T`. */
 export interface ColumnType<T = unknown> {
@@ -35,7 +36,18 @@ export interface OptionalColumn<T extends DataType | ColumnType = DataType> {
   readonly optional: T;
 }
 
-export type Column = DataType | ColumnType | OptionalColumn<DataType | ColumnType>;
+/** A column that a new row may omit. */
+export interface WithDefault<
+  T extends DataType | ColumnType | OptionalColumn<DataType | ColumnType> =
+    | DataType
+    | ColumnType
+    | OptionalColumn<DataType | ColumnType>,
+> {
+  readonly defaulted: T;
+  readonly by: DefaultOptions;
+}
+
+export type Column = DataType | ColumnType | OptionalColumn<DataType | ColumnType> | WithDefault;
 
 export type Columns = Readonly<Record<string, Column>>;
 
@@ -47,7 +59,12 @@ export type ValueOf<C> =
       ? T
       : C extends DataType
         ? PlainValue<C>
-        : never;
+        : C extends WithDefault<infer T>
+          ? ValueOf<T>
+          : never;
+
+/** The names of the columns that have a default. */
+export type DefaultedOf<C> = { [N in keyof C]: C[N] extends WithDefault ? N : never }[keyof C] & string;
 
 /** The value of a bare Arrow type. Arrow's types do not express whether children are nullable. */
 export type PlainValue<T extends DataType> = 0 extends 1 & T["TValue"]
@@ -168,6 +185,7 @@ export function describeColumn(
   name: string,
   column: Column,
 ): { readonly field: Field; readonly type: ColumnType | undefined } {
+  if ("defaulted" in column) return describeColumn(name, column.defaulted);
   const isOptional = "optional" in column;
   const inner = isOptional ? column.optional : column;
   const type = "arrowType" in inner ? inner : undefined;

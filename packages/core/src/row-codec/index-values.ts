@@ -17,7 +17,16 @@ export interface IndexValues {
 export interface TableValues {
   readonly key: IndexValues;
   readonly indexes: Readonly<Record<string, IndexValues>>;
+  /** The names of the columns that have a default. */
+  readonly defaulted?: string;
 }
+
+/** The names of the columns that a new row may omit because they have a default. */
+export type Defaulted<X extends TableValues> = 0 extends 1 & X
+  ? never
+  : X extends { readonly defaulted: infer D extends string }
+    ? D
+    : never;
 
 /**
  * `T` if that is `unknown`, or an array with such an item. A method infers `T` from its argument. So it
@@ -43,8 +52,17 @@ export type Selector<T> = T extends Date ? T | number : T;
 
 export type Names = readonly string[];
 
-/** @typeParam On the columns of each index, by its name */
-export interface TableValuesOf<R, Key extends Names, On extends Readonly<Record<string, Names>>> {
+/**
+ * @typeParam On the columns of each index, by its name
+ * @typeParam D the names of the columns that have a default
+ */
+export interface TableValuesOf<
+  R,
+  Key extends Names,
+  On extends Readonly<Record<string, Names>>,
+  D extends string = never,
+> {
+  readonly defaulted: D;
   readonly key: IndexValuesOf<R, Key, never>;
   readonly indexes: {
     readonly [N in keyof On]: IndexValuesOf<R, On[N], Exclude<Key[number], On[N][number]>>;

@@ -24,7 +24,14 @@ const counterpartOf = memoize((type: SomeRowType): unknown => {
     const message = "Cannot use the row type: it must be a result of rowType";
     throw new KhonsuError("KHONSU_INVALID_OPTION", message);
   }
-  const { schema, isKeyArray, keyColumns, indexes, columnTypes, keyColumn } = type;
+  const { schema, isKeyArray, keyColumns, indexes, columnTypes, keyColumn, rules } = type;
   introduceTypes(schema.fields[0]!.type);
-  return new RowType(schema, isKeyArray ? keyColumns : keyColumns[0]!, indexes, columnTypes, keyColumn);
+  return new RowType(
+    schema,
+    isKeyArray ? keyColumns : keyColumns[0]!,
+    indexes,
+    columnTypes,
+    keyColumn,
+    rules,
+  );
 });

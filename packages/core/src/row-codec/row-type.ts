@@ -5,13 +5,22 @@ import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.ts";
-import { type Columns, type ColumnType, describeColumn, toStored, type ValueOf } from "./column-types.ts";
+import {
+  type Columns,
+  type ColumnType,
+  type DefaultedOf,
+  describeColumn,
+  toStored,
+  type ValueOf,
+} from "./column-types.ts";
 import { joinKey, keyNameOf } from "./composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
 import { type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
 import type { RowFormat } from "./row-format.ts";
+import { rulesOfOptions } from "./rule-options.ts";
+import { columnsOfCondition, type RuleOptions, type TableRules } from "./rules.ts";
 import { type StoredRow, storedRowsOf } from "./stored-rows.ts";
 import { unfitValue } from "./value-codec.ts";
 
@@ -36,7 +45,7 @@ export interface IndexOptions<N extends string = string> {
   readonly unique?: boolean | undefined;
 }
 
-export interface RowTypeOptions<N extends string, K, I extends string> {
+export interface RowTypeOptions<N extends string, K, I extends string> extends RuleOptions<N> {
   /** The column, or the columns, whose values identify a row. They cannot be null. */
   readonly key: K;
   readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
@@ -71,7 +80,13 @@ export function rowType<
 >(
   columns: C,
   options: RowTypeOptions<keyof C & string, K, I> & IndexesOn<On>,
-): RowType<RowOfColumns<C>, K, ValueOf<C[K]>, I, TableValuesOf<RowOfColumns<C>, readonly [K], On>>;
+): RowType<
+  RowOfColumns<C>,
+  K,
+  ValueOf<C[K]>,
+  I,
+  TableValuesOf<RowOfColumns<C>, readonly [K], On, DefaultedOf<C>>
+>;
 export function rowType<
   const C extends Columns,
   const K extends readonly (keyof C & string)[],
@@ -85,13 +100,16 @@ export function rowType<
   K[number],
   { readonly [P in keyof K]: ValueOf<C[K[P] & keyof C]> },
   I,
-  TableValuesOf<RowOfColumns<C>, K, On>
+  TableValuesOf<RowOfColumns<C>, K, On, DefaultedOf<C>>
 >;
 export function rowType(
   columns: Columns,
   options: RowTypeOptions<string, string | readonly string[], string>,
 ): unknown {
-  warnOfUnknownOptions("rowType", options, ["key", "indexes"]);
+  warnOfUnknownOptions("rowType", options, ["key", "indexes", "references", "checks"]);
+  const defaults = Object.entries(columns).flatMap(([name, column]) =>
+    "defaulted" in column ? [[name, column.by] as const] : [],
+  );
   const described = Object.entries(columns).map(([name, column]) => describeColumn(name, column));
   const schema = new Schema(described.map(({ field }) => field));
   return new RowType<object, never, unknown>(
@@ -99,6 +117,8 @@ export function rowType(
     options.key,
     options.indexes,
     described.map(({ type }) => type),
+    undefined,
+    rulesOfOptions(options, Object.fromEntries(defaults)),
   );
 }
 
@@ -120,6 +140,8 @@ export class RowType<
   readonly keyColumn: K;
   readonly keyColumns: readonly K[];
   readonly indexes: Readonly<Record<string, Required<IndexOptions>>>;
+  /** The defaults, references and checks; undefined if there are none. */
+  readonly rules: TableRules | undefined;
   /** Carries the types of keys and of index names. It has no value. */
   declare readonly types?: { readonly key: Key; readonly index: I; readonly values?: X };
   /** @internal */
@@ -152,6 +174,7 @@ export class RowType<
     indexes: Readonly<Record<string, IndexOptions>> = {},
     types: readonly (ColumnType | undefined)[] = [],
     keyName?: string,
+    rules?: TableRules,
   ) {
     super(given);
     const { schema } = this;
@@ -166,7 +189,8 @@ export class RowType<
     this.indexes = Object.fromEntries(
       Object.entries(indexes).map(([name, index]) => [name, checkedIndex(schema, name, index)]),
     );
-    this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0;
+    this.rules = rules && withKnownColumns(schema, rules);
+    this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0 || rules !== undefined;
     this.mayRoundKeys = this.#positions.some((position) =>
       DataType.isTimestamp(schema.fields[position]!.type),
     );
@@ -179,7 +203,14 @@ export class RowType<
   get storedType(): SomeRowType {
     if (!this.#hasConversions) return this as unknown as SomeRowType;
     const key = this.isKeyArray ? this.keyColumns : this.keyColumns[0]!;
-    this.#storedType ??= new RowType(this.schema, key, this.indexes, [], this.keyColumn) as SomeRowType;
+    this.#storedType ??= new RowType(
+      this.schema,
+      key,
+      this.indexes,
+      [],
+      this.keyColumn,
+      this.rules,
+    ) as SomeRowType;
     return this.#storedType;
   }
 
@@ -317,6 +348,18 @@ export class RowType<
  * @internal
  */
 export type SomeRowType<R extends object = object> = RowType<R, keyof R & string, unknown>;
+
+function withKnownColumns({ names }: Schema, rules: TableRules): TableRules {
+  const checks = rules.checks.map(({ name, condition }) => ({ name, on: columnsOfCondition(condition) }));
+  for (const { name, on } of [...rules.references, ...checks]) {
+    const unknown = on.find((column) => !names.includes(column));
+    if (unknown === undefined) continue;
+    throw invalidOption(
+      `Cannot make the rule ${JSON.stringify(name)}: there is no column ${JSON.stringify(unknown)}`,
+    );
+  }
+  return rules;
+}
 
 function keyPosition({ fields }: Schema, column: string): number {
   const position = fields.findIndex(({ name }) => name === column);

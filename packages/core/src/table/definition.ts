@@ -3,6 +3,8 @@
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
+import { normalRules } from "../row-codec/rule-options.ts";
+import type { TableRules } from "../row-codec/rules.ts";
 
 export interface IndexDefinition {
   readonly name: string;
@@ -17,16 +19,23 @@ export interface TableDefinition {
   readonly indexes: readonly IndexDefinition[];
   /** Names that were dropped or renamed, which `defineTable` does not add again (TB-12). */
   readonly retiredColumns: readonly string[];
+  /** Also the names of dropped references and checks. */
   readonly retiredIndexes: readonly string[];
+  /** Undefined if the table has no rule, and no other table refers to it. */
+  readonly rules?: TableRules | undefined;
 }
 
 const FORMAT = 1;
+/** Only a definition that needs it has this format, so that released clients can use all other tables. */
+const RULES_FORMAT = 2;
 
 /** The definition as text, for storages, logs and backups. Equal definitions give equal text. @internal */
 export const encodeDefinition: (definition: TableDefinition) => string = memoize((definition) => {
   const { key, retiredColumns, retiredIndexes } = definition;
   const indexes = definition.indexes.map(({ name, on, unique }) => ({ name, on, unique }));
-  return JSON.stringify({ format: FORMAT, key, indexes, retiredColumns, retiredIndexes });
+  const rules = definition.rules && normalRules(definition.rules);
+  const format = rules === undefined ? FORMAT : RULES_FORMAT;
+  return JSON.stringify({ format, key, indexes, retiredColumns, retiredIndexes, rules });
 });
 
 /**
@@ -34,13 +43,24 @@ export const encodeDefinition: (definition: TableDefinition) => string = memoize
  * @internal
  */
 export function decodeDefinition(text: string): TableDefinition {
-  const { format, key, indexes, retiredColumns, retiredIndexes } = parseObject(text);
-  if (typeof format === "number" && format !== FORMAT) {
+  const { format, key, indexes, retiredColumns, retiredIndexes, rules } = parseObject(text);
+  const isKnown = format === FORMAT || format === RULES_FORMAT;
+  if (typeof format === "number" && !isKnown) {
     throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot read a table definition of format ${format}`);
   }
   const areValid = isNames(key) && key.length > 0 && isNames(retiredColumns) && isNames(retiredIndexes);
-  if (format !== FORMAT || !areValid || !Array.isArray(indexes) || !indexes.every(isIndex)) throw malformed();
-  return { key, indexes, retiredColumns, retiredIndexes };
+  if (!isKnown || !areValid || !Array.isArray(indexes) || !indexes.every(isIndex)) throw malformed();
+  const definition = { key, indexes, retiredColumns, retiredIndexes };
+  return format === FORMAT || rules === undefined ? definition : { ...definition, rules: decodeRules(rules) };
+}
+
+/** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the parsed JSON has the form of `TableRules` */
+export function decodeRules(parsed: unknown): TableRules {
+  try {
+    return normalRules(parsed as TableRules);
+  } catch {
+    throw malformed();
+  }
 }
 
 /** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the text is a JSON object */

@@ -10,6 +10,7 @@ import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
+import type { DefaultOptions, RuleOptions } from "../row-codec/rules.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -22,6 +23,16 @@ export interface AlterOptions {
   /** Columns to remove. They must not be part of the key or of a remaining index. */
   readonly drop?: readonly string[] | undefined;
   readonly dropIndexes?: readonly string[] | undefined;
+  /** New index names, keyed by the old names. */
+  readonly renameIndexes?: Readonly<Record<string, string>> | undefined;
+  /** References and checks to remove. */
+  readonly dropRules?: readonly string[] | undefined;
+  /** Columns whose defaults are removed. */
+  readonly dropDefaults?: readonly string[] | undefined;
+  /** The next values of sequences, keyed by their columns. */
+  readonly restartSequences?: Readonly<Record<string, number>> | undefined;
+  /** The constant SQL defaults in the metadata of columns, as text; null removes one. @internal */
+  readonly sqlDefaults?: Readonly<Record<string, string | null>> | undefined;
 }
 
 /** Creates the table, or adds the columns and indexes that it lacks. @internal */
@@ -59,11 +70,13 @@ export interface DefineOptions {
 }
 
 /** An alternative to a row type for `defineTable`, for programs that learn the columns at run time. */
-export interface TableOptions extends DefineOptions {
+export interface TableOptions extends DefineOptions, RuleOptions {
   /** Default: the columns that the table has. */
   readonly schema?: Schema | undefined;
   readonly key: string | readonly string[];
   readonly indexes?: Readonly<Record<string, IndexOptions>> | undefined;
+  /** Keyed by their columns. */
+  readonly defaults?: Readonly<Record<string, DefaultOptions>> | undefined;
 }
 
 /** The parts of a row type that define a table. @internal */

@@ -1,7 +1,15 @@
 /** The types of `tx.table`, of its indexes and of `tx.describeTable`, for every kind of store. */
 
 import type { DataType } from "apache-arrow";
-import type { BoundOf, IfUnknown, IndexValues, TableValues, Unchecked } from "../row-codec/index-values.ts";
+import type {
+  BoundOf,
+  Defaulted,
+  IfUnknown,
+  IndexValues,
+  TableValues,
+  Unchecked,
+} from "../row-codec/index-values.ts";
+import type { TableRules } from "../row-codec/rules.ts";
 import type { MaybePromise } from "./promise.ts";
 
 /** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */
@@ -9,10 +17,20 @@ export type RowChanges<R extends object, K extends keyof R> = {
   [N in Exclude<keyof R, K>]?: R[N] | undefined;
 };
 
-/** A row in which optional columns may be omitted. They become null. */
-export type NewRow<R extends object> = {
-  [N in keyof R as null extends R[N] ? never : N]: R[N];
-} & { [N in keyof R as null extends R[N] ? N : never]?: R[N] | undefined };
+/**
+ * A row that may omit columns which have a default or are optional. They get the default, or null.
+ *
+ * @typeParam D the names of the columns that have a default
+ */
+export type NewRow<R extends object, D = never> = {
+  [N in keyof R as null extends R[N] ? never : Exclude<N, D>]: R[N];
+} & { [N in keyof R as null extends R[N] ? N : Extract<N, D>]?: R[N] | undefined };
+
+/** The result of `insert`: the row's key if a column of the key has a default. */
+export type Inserted<K, Key, X extends TableValues> = [K & Defaulted<X>] extends [never]
+  ? // biome-ignore lint/suspicious/noConfusingVoidType: it is the result of a method
+    void
+  : Key;
 
 /**
  * A range of an index. Each array has values for a prefix of the indexed columns. All given conditions apply.
@@ -87,10 +105,13 @@ export interface RowTableContext<
   ): MaybePromise<Selected<R, NoInfer<C>> | undefined>;
   /** Returns all rows as of the call. */
   rows(): MaybePromise<Iterable<R>>;
-  /** Adds the row. Fails with `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists. */
-  insert(row: R | NewRow<R>): MaybePromise<void>;
+  /**
+   * Adds the row, and returns its key if a column of the key has a default. Fails with
+   * `KHONSU_CONSTRAINT_VIOLATED` if its key or a unique value already exists, or if it violates a check.
+   */
+  insert(row: R | NewRow<R, Defaulted<X>>): MaybePromise<Inserted<K, Key, X>>;
   /** Adds the row, or replaces the one with its key. */
-  upsert(row: R | NewRow<R>): void;
+  upsert(row: R | NewRow<R, Defaulted<X>>): void;
   /** Updates the given columns of a row, and returns whether the row existed. */
   update(key: Key, changes: RowChanges<R, K>): MaybePromise<boolean>;
   /** Deletes the row with this key, if it exists. */
@@ -116,4 +137,6 @@ export interface TableDescription {
   readonly rowCount: number;
   /** Whether the table has a stored definition. */
   readonly isDeclared: boolean;
+  /** The defaults, references and checks, and the tables that refer to this one. Absent if there are none. */
+  readonly rules?: TableRules;
 }
