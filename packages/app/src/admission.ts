@@ -22,6 +22,7 @@ export function checkAccess(name: string, { access, kind }: AppFunction, caller:
     const code = caller.kind === "anonymous" ? "KHONSU_UNAUTHENTICATED" : "KHONSU_PERMISSION_DENIED";
     return new CallError(code, `Cannot call ${name}: ${why}`);
   };
+  if (kind === "action") throw refuse("it is an action, which only jobs.add starts");
   if (access === "user" && caller.kind !== "user") throw refuse("it needs the token of a user");
   if (access === "internal" && caller.kind !== "client") throw refuse("it is internal");
   if (kind === "mutation" && caller.kind === "client" && caller.isReadOnly)

@@ -54,7 +54,7 @@ export type Query<Args, Result> = Method<Args, Result> &
     ? Pageable<Omit<Args, "page">, Row>
     : unknown);
 
-/** One method for each function of the app `A`. */
+/** One method for each query and mutation of the app `A`. */
 export type Api<A extends AppType> = {
   readonly [N in keyof A["functions"]]: NonNullable<A["functions"][N]["types"]> extends {
     readonly args: infer Args;
@@ -62,7 +62,9 @@ export type Api<A extends AppType> = {
   }
     ? A["functions"][N]["kind"] extends "query"
       ? Query<Args, Result>
-      : Method<Args, Result>
+      : A["functions"][N]["kind"] extends "action"
+        ? never
+        : Method<Args, Result>
     : never;
 };
 

@@ -5,8 +5,9 @@
 import { checkKey, type RowTableContext, type RowType, type TransactionContext } from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
+import { ACTION_TIMEOUT_DEFAULT_MS, type ActionContext, type ActionOutcome, type Jobs } from "./jobs/jobs.ts";
 import { beginLifetime, type Hold } from "./lifetime.ts";
-import { ROUTE_LENGTH_MAX } from "./route.ts";
+import { hasPlaceholders, ROUTE_LENGTH_MAX } from "./route.ts";
 
 /** Row types by table name. */
 export type TableTypes = Readonly<
@@ -43,6 +44,11 @@ export interface FunctionContext<T extends TableTypes, A extends Access = "user"
   readonly user: A extends "user" ? User : A extends "public" ? User | undefined : undefined;
 }
 
+export interface MutationContext<T extends TableTypes, A extends Access = "user">
+  extends FunctionContext<T, A> {
+  readonly jobs: Jobs;
+}
+
 export interface Migration<T extends TableTypes> {
   /** Identifies the migration in the store, so it must never change. */
   readonly name: string;
@@ -66,21 +72,68 @@ export interface FunctionOptions<
    */
   readonly route?: string;
   /** The body of a transaction. It may run more than once, so side effects belong in `tx.onCommit`. */
-  run(
-    context: FunctionContext<T, A>,
-    args: S extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<S> : undefined,
-  ): R;
+  run(context: FunctionContext<T, A>, args: ArgumentsOf<S>): R;
 }
 
-/** A query or a mutation. */
-export interface AppFunction<Args = unknown, Result = unknown, Kind = "query" | "mutation"> {
+export interface MutationOptions<
+  T extends TableTypes,
+  S extends StandardSchemaV1 | undefined,
+  A extends Access,
+  R,
+> extends Omit<FunctionOptions<T, S, A, R>, "run"> {
+  /** How often it runs as a job at most, while it fails with other errors than `AppError`. Default: 10. */
+  readonly attempts?: number;
+  /**
+   * Runs it at each multiple of this many milliseconds since 1970. It must be internal, take no arguments,
+   * and have no placeholder in its route. Default: it does not recur.
+   */
+  readonly everyMs?: number;
+  /** The body of a transaction. It may run more than once, so side effects belong in an action. */
+  run(context: MutationContext<T, A>, args: ArgumentsOf<S>): R;
+}
+
+export interface ActionOptions<T extends TableTypes, S extends StandardSchemaV1 | undefined, R> {
+  /** Validates the arguments when the job is added, and for each run. Default: the action takes none. */
+  readonly args?: S;
+  /** How often `run` is called at most. Default: 10. */
+  readonly attempts?: number;
+  /** How long one attempt may take, in milliseconds. Default: 30,000. */
+  readonly timeoutMs?: number;
+  /** Runs outside any transaction. It is repeated after a crash, and after any error but an `AppError`. */
+  run(context: ActionContext, args: ArgumentsOf<S>): R;
+  /** The body of a mutation that commits exactly once, after the last attempt. Default: it does nothing. */
+  finish?(
+    context: MutationContext<T, "internal">,
+    args: ArgumentsOf<S>,
+    outcome: ActionOutcome<Awaited<R>>,
+  ): unknown;
+}
+
+type ArgumentsOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<S> : undefined;
+type InputOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined;
+
+/** A query, a mutation or an action. */
+export interface AppFunction<Args = unknown, Result = unknown, Kind = "query" | "mutation" | "action"> {
   readonly kind: Kind;
   readonly access: Access;
   readonly route: string;
   readonly args: StandardSchemaV1 | undefined;
   readonly run: (context: FunctionContext<TableTypes, "public">, args: unknown) => unknown;
+  /** @internal */
+  readonly attempts?: number | undefined;
+  /** @internal */
+  readonly everyMs?: number | undefined;
+  /** Only an action has these, and its `run` is unused. @internal */
+  readonly action?: ActionParts;
   /** Exists only for the compiler. */
   readonly types?: { readonly args: Args; readonly result: Result };
+}
+
+/** @internal */
+export interface ActionParts {
+  readonly timeoutMs: number;
+  readonly run: (context: ActionContext, args: unknown) => unknown;
+  readonly finish: AnyActionOptions["finish"];
 }
 
 /** What an app's module exports by default. Callers import only its type. */
@@ -92,19 +145,33 @@ export interface App<F extends Record<string, AppFunction> = Record<string, AppF
   readonly hold?: Hold;
 }
 
-export type FunctionBuilder<T extends TableTypes, Kind = AppFunction["kind"]> = <
+export type FunctionBuilder<T extends TableTypes, Kind = "query" | "mutation"> = <
   R,
   S extends StandardSchemaV1 | undefined = undefined,
   A extends Access = "user",
 >(
   options: FunctionOptions<T, S, A, R>,
-) => AppFunction<S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined, Awaited<R>, Kind>;
+) => AppFunction<InputOf<S>, Awaited<R>, Kind>;
+
+export type MutationBuilder<T extends TableTypes> = <
+  R,
+  S extends StandardSchemaV1 | undefined = undefined,
+  A extends Access = "user",
+>(
+  options: MutationOptions<T, S, A, R>,
+) => AppFunction<InputOf<S>, Awaited<R>, "mutation">;
+
+export type ActionBuilder<T extends TableTypes> = <R, S extends StandardSchemaV1 | undefined = undefined>(
+  options: ActionOptions<T, S, R>,
+) => AppFunction<InputOf<S>, Awaited<R>, "action">;
 
 export interface AppBuilder<T extends TableTypes> {
   /** Defines a function that only reads. */
   readonly query: FunctionBuilder<T, "query">;
   /** Defines a function that may write. */
-  readonly mutation: FunctionBuilder<T, "mutation">;
+  readonly mutation: MutationBuilder<T>;
+  /** Defines a job that calls another service. Only `jobs.add` starts it. */
+  readonly action: ActionBuilder<T>;
   /** Names the functions. A name is a letter followed by letters, digits and underscores. */
   readonly define: <F extends Record<string, AppFunction>>(functions: F) => App<F>;
   /**
@@ -138,13 +205,15 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   const invalid = names.findIndex((name, i) => typeof name !== "string" || names.indexOf(name) < i);
   if (invalid >= 0) throw new TypeError(`Cannot define migration ${invalid + 1}: it needs a unique name`);
   const [defaultRoute = "app"] = Object.keys(tables);
-  const builderOf = <Kind extends AppFunction["kind"]>(kind: Kind) =>
-    ((options: AnyOptions) => functionOf(kind, options, defaultRoute)) as FunctionBuilder<T, Kind>;
   const { hold, signal } = beginLifetime();
   return {
     signal,
-    query: builderOf("query"),
-    mutation: builderOf("mutation"),
+    query: ((options: AnyOptions) => functionOf("query", options, defaultRoute)) as FunctionBuilder<
+      T,
+      "query"
+    >,
+    mutation: ((options: AnyOptions) => functionOf("mutation", options, defaultRoute)) as MutationBuilder<T>,
+    action: ((options: AnyActionOptions) => actionOf(options, defaultRoute)) as ActionBuilder<T>,
     define(functions) {
       for (const [name, each] of Object.entries(functions)) checkFunction(name, each);
       return { tables, migrations, functions, hold };
@@ -152,29 +221,64 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   };
 }
 
-type AnyOptions = FunctionOptions<TableTypes, StandardSchemaV1 | undefined, "public", unknown>;
+type AnyOptions = MutationOptions<TableTypes, StandardSchemaV1 | undefined, Access, unknown>;
+type AnyActionOptions = ActionOptions<TableTypes, StandardSchemaV1 | undefined, unknown>;
 
-function functionOf(kind: AppFunction["kind"], options: AnyOptions, defaultRoute: string): AppFunction {
-  const { args, access = "user", route = defaultRoute, run, ...others } = options;
-  const refuse = (why: string) => new TypeError(`Cannot define the ${kind}: ${why}`);
-  // A misspelt `access` would otherwise open an internal function to all users.
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw refuse(`there is no option "${unknown}", only args, access, route and run`);
+const OPTIONS: Readonly<Record<AppFunction["kind"], readonly string[]>> = {
+  query: ["args", "access", "route", "run"],
+  mutation: ["args", "access", "route", "attempts", "everyMs", "run"],
+  action: ["args", "attempts", "timeoutMs", "finish", "run"],
+};
+
+function functionOf(kind: "query" | "mutation", options: AnyOptions, defaultRoute: string): AppFunction {
+  const { access = "user", args, attempts, everyMs, route = defaultRoute } = options;
+  const refuse = checkOptions(kind, options);
   if (!ACCESS.includes(access)) throw refuse(`access must be one of ${ACCESS.join(", ")}`);
-  if (typeof run !== "function") throw refuse("run must be a function");
-  if (args !== undefined && args?.["~standard"]?.version !== 1)
-    throw refuse("args must be a Standard Schema, such as z.object({ … })");
   checkKey(route);
   if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
-  return { kind, access, route, args, run };
+  if ((attempts ?? everyMs) !== undefined && access !== "internal")
+    throw refuse('attempts and everyMs are for jobs, which need access "internal"');
+  if (everyMs !== undefined && (args !== undefined || hasPlaceholders(route)))
+    throw refuse("with everyMs it can have neither args nor a placeholder in its route");
+  return { kind, access, route, args, run: options.run as AppFunction["run"], attempts, everyMs };
+}
+
+function actionOf(options: AnyActionOptions, route: string): AppFunction {
+  const { args, attempts, finish, run, timeoutMs = ACTION_TIMEOUT_DEFAULT_MS } = options;
+  const refuse = checkOptions("action", options);
+  if (finish !== undefined && typeof finish !== "function") throw refuse("finish must be a function");
+  const action = { timeoutMs, run, finish };
+  return { kind: "action", access: "internal", route, args, run() {}, attempts, action };
+}
+
+/** A later due time would not fit into a `Date`. */
+const NUMBER_MAX = { attempts: 2 ** 31 - 1, everyMs: 2 ** 48, timeoutMs: 2 ** 48 };
+
+/** Checks what all kinds have in common, and returns the maker of the errors for the rest. */
+function checkOptions(kind: AppFunction["kind"], options: AnyOptions | AnyActionOptions) {
+  const refuse = (why: string) => new TypeError(`Cannot define the ${kind}: ${why}`);
+  const known = OPTIONS[kind];
+  // A misspelt `access` would otherwise open an internal function to all users.
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw refuse(`there is no option "${unknown}", only ${known.slice(0, -1).join(", ")} and run`);
+  if (typeof options.run !== "function") throw refuse("run must be a function");
+  if (options.args !== undefined && options.args?.["~standard"]?.version !== 1)
+    throw refuse("args must be a Standard Schema, such as z.object({ … })");
+  for (const [name, max] of Object.entries(NUMBER_MAX)) {
+    const value = Reflect.get(options, name);
+    if (value !== undefined && !(Number.isInteger(value) && value >= 1 && value <= max))
+      throw refuse(`${name} must be a whole number from 1 to ${max}`);
+  }
+  return refuse;
 }
 
 function checkFunction(name: string, value: AppFunction | undefined): void {
   const refuse = (why: string) => new TypeError(`Cannot define the function ${JSON.stringify(name)}: ${why}`);
   if (!isFunctionName(name))
     throw refuse("the name is reserved, or is not a letter followed by A-Z, 0-9 and _");
-  if (value?.kind !== "query" && value?.kind !== "mutation") throw refuse("it is not a query or a mutation");
+  if (value === undefined || !Object.hasOwn(OPTIONS, value?.kind))
+    throw refuse("it is not a query, a mutation or an action");
 }
 
 /** Whether a module's export is the result of `define`. */

@@ -7,6 +7,8 @@ export type { Caller } from "./admission.ts";
 export type { Api, AppType } from "./api.ts";
 export {
   type Access,
+  type ActionBuilder,
+  type ActionOptions,
   type App,
   type AppBuilder,
   type AppFunction,
@@ -17,11 +19,22 @@ export {
   type FunctionOptions,
   type Migration,
   type MigrationContext,
+  type MutationBuilder,
+  type MutationContext,
+  type MutationOptions,
   type Tables,
   type TableTypes,
   type User,
 } from "./definition.ts";
 export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";
 export type { AppStore } from "./execution/call.ts";
+export type {
+  ActionContext,
+  ActionOutcome,
+  JobOptions,
+  JobRouteOptions,
+  Jobs,
+  JobTarget,
+} from "./jobs/jobs.ts";
 export type { AppEvent, AppLimits, StartAppOptions } from "./options.ts";
 export { type CallRequest, type RunningApp, startApp } from "./running-app.ts";

@@ -17,6 +17,8 @@ export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts"
 export type { AppCode, Supervisor } from "./execution/supervisor.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
+export { JobRunner } from "./jobs/job-runner.ts";
+export { routeOfJobTable } from "./jobs/job-table.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";
 export { ClientSubscriptions, type RoundSink } from "./live/client-subscriptions.ts";
 export type { QuerySource } from "./live/query-source.ts";

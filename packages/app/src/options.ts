@@ -30,12 +30,25 @@ export interface AppLimits {
   readonly slowMs: number;
   /** How long after the time in its id the outcome of a call is kept, in milliseconds. Default: 120,000. */
   readonly retentionMs: number;
+  /** The jobs of mutations that run at a time. One function gets three quarters of them. Default: 64. */
+  readonly jobsMax: number;
+  /** The actions that run at a time. One function gets three quarters of them. Default: 64. */
+  readonly actionsMax: number;
 }
 
 /** What an operator should know, and a caller must not. */
 export type AppEvent =
   /** The caller has got `KHONSU_FUNCTION_FAILED` with this id, unless the body has run again. */
-  | { readonly kind: "failed"; readonly name: string; readonly id: string; readonly error: unknown }
+  | {
+      readonly kind: "failed";
+      readonly name: string;
+      readonly id: string;
+      readonly error: unknown;
+      /** The id of the user who has called the function. */
+      readonly user?: string | undefined;
+    }
+  /** The job with this id will not run again, or the action has ended with an error. */
+  | { readonly kind: "jobFailed"; readonly name: string; readonly id: string; readonly error: unknown }
   | { readonly kind: "hookFailed"; readonly name: string; readonly error: unknown }
   | { readonly kind: "storeFailed"; readonly error: unknown }
   | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }
@@ -49,6 +62,8 @@ export interface StartAppOptions {
   readonly runtime?: Runtime | undefined;
   /** Milliseconds since 1970. Default: `Date.now`. */
   readonly wallClock?: (() => number) | undefined;
+  /** With "manual", jobs run only in `runJobs`. Default: "automatic", and they run when they are due. */
+  readonly jobs?: "automatic" | "manual" | undefined;
 }
 
 export interface Environment {
@@ -78,11 +93,15 @@ const DEFAULT_LIMITS: AppLimits = {
   holdMs: 1000,
   slowMs: 100,
   retentionMs: 120_000,
+  jobsMax: 64,
+  actionsMax: 64,
 };
 
 /** @throws CallError `KHONSU_INVALID_OPTION` */
 export function environmentOf(options: StartAppOptions, supervisor?: Supervisor): Environment {
   const { runtime = systemRuntime, wallClock = Date.now, onEvent = printError } = options;
+  if (![undefined, "automatic", "manual"].includes(options.jobs))
+    throw new CallError("KHONSU_INVALID_OPTION", `jobs must be automatic or manual: ${options.jobs}`);
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   for (const [name, value] of Object.entries(limits)) {
     if (name in DEFAULT_LIMITS && Number.isSafeInteger(value) && value > 0) continue;

@@ -17,6 +17,9 @@ import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
 import type { Supervisor } from "./execution/supervisor.ts";
 import { frozenUser } from "./frozen-user.ts";
+import { JobSteps } from "./jobs/job-steps.ts";
+import { type JobScope, jobNamesOf } from "./jobs/job-writer.ts";
+import { runDueJobs, StoreJobs } from "./jobs/store-jobs.ts";
 import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
 import { type Environment, environmentOf, type StartAppOptions } from "./options.ts";
@@ -60,6 +63,7 @@ export async function startApp<A extends App>(
   try {
     const running = await deployApp(app, store, options, { keepsProgress: true });
     running.onClosed = release;
+    if (options.jobs !== "manual") running.startJobs();
     return running;
   } catch (error) {
     release?.();
@@ -67,7 +71,7 @@ export async function startApp<A extends App>(
   }
 }
 
-/** Like `startApp`, for a node, which decides itself when a version ends. @internal */
+/** Like `startApp`, for a node, which runs the jobs and decides when a version ends. @internal */
 export async function deployApp<A extends App>(
   app: A,
   store: AppStore,
@@ -90,6 +94,8 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   /** @internal */
   readonly queries: QuerySource;
   /** @internal */
+  readonly jobSteps: JobSteps;
+  /** @internal */
   onClosed: (() => void) | undefined = undefined;
   readonly #app: A;
   readonly #store: AppStore;
@@ -98,6 +104,9 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   readonly #routes: OutcomeRoutes;
   readonly #confirmations: Confirmations;
   readonly #queues = new Map<string, MutationQueue>();
+  #jobScope: JobScope;
+  /** Undefined on a node, and in the manual mode. */
+  #jobs: StoreJobs | undefined = undefined;
   /** When idle queues were last dropped, by the runtime's clock. */
   #sweptAt = 0;
   #openCalls = 0;
@@ -115,6 +124,38 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#alone = new AloneRunner(store, environment);
     this.#routes = routes;
     this.#confirmations = new Confirmations(store, environment);
+    this.#jobScope = { names: jobNamesOf(app), environment, now: environment.wallClock, onAdded: undefined };
+    this.jobSteps = new JobSteps(app, store, this.#jobScope, (call) =>
+      this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(call.definition.route).add(call),
+    );
+  }
+
+  /** An app without a function that can be a job does not look for any. @internal */
+  startJobs(): void {
+    if (this.#jobScope.names.size === 0) return;
+    this.#jobs = new StoreJobs(this.jobSteps);
+    this.#jobScope = { ...this.#jobScope, onAdded: this.#jobs.onAdded };
+  }
+
+  /**
+   * Runs the jobs that are due by this time, as if the clock showed it, and resolves when none is left. A
+   * job that fails is due again after its backoff. This is for tests, with the option `jobs: "manual"`.
+   *
+   * @example
+   * ```ts
+   * const { mutation, define } = app({ tables: { orders: Order } });
+   * const tick = mutation({ access: "internal", everyMs: 60_000, run: () => console.log("a minute") });
+   * await using running = await startApp(define({ tick }), db, { jobs: "manual" });
+   * await running.runJobs(Date.now() + 60_000);
+   * ```
+   * @param time a `Date`, or milliseconds since 1970. Default: the present.
+   * @throws CallError `KHONSU_INVALID_OPTION`, `KHONSU_UNAVAILABLE`; the errors of the store
+   */
+  async runJobs(time: Date | number = this.#environment.wallClock()): Promise<void> {
+    const refuse = (why: string) => new CallError("KHONSU_INVALID_OPTION", `Cannot run the jobs: ${why}`);
+    if (this.#jobs !== undefined) throw refuse('start the app with the option jobs: "manual"');
+    if (Number.isNaN(+new Date(+time))) throw refuse(`${time} is not a time`);
+    await runDueJobs(this.jobSteps, Math.floor(+time));
   }
 
   /**
@@ -183,8 +224,13 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     void Promise.resolve(this.#outcomeOf(request, request.id)).then(expect);
   }
 
-  /** Finishes the current batches, and ends all other calls. The store stays open. */
+  /**
+   * Finishes the current batches, and ends all other calls. Running actions are aborted, and get a second to
+   * store their outcomes. The store stays open.
+   */
   async close(): Promise<void> {
+    const actions = this.#jobs?.close();
+    if (actions !== undefined) await actions;
     this.#isClosed = true;
     this.queries.close();
     this.#alone.close();
@@ -228,6 +274,9 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
         name,
         definition,
         tables: this.#app.tables,
+        jobs: definition.kind === "query" ? undefined : this.#jobScope,
+        isJob: false,
+        args: request.args,
         user,
         takeArguments,
         outcome,

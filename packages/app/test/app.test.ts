@@ -97,7 +97,7 @@ test("mistakes in a definition are reported when it is made", () => {
   expect(() => query({ access: "private", run } as never)).toThrow(/access must be/);
   expect(() => query({ args: { id: z.int() }, run } as never)).toThrow(/Standard Schema/);
   expect(() => define({ "a/b": query({ run }) })).toThrow(/the name/);
-  expect(() => define({ a: run as never })).toThrow(/not a query or a mutation/);
+  expect(() => define({ a: run as never })).toThrow(/not a query, a mutation or an action/);
   const twice = { name: "a", run };
   expect(() => app({ tables: {}, migrations: [twice, twice] })).toThrow(/migration 2/);
 });

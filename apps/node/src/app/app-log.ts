@@ -19,6 +19,9 @@ export class AppLog {
       case "failed":
         this.#log.error({ function: event.name, id: event.id, err: event.error }, "a function has failed");
         break;
+      case "jobFailed":
+        this.#log.error({ function: event.name, job: event.id, err: event.error }, "a job has failed");
+        break;
       case "hookFailed":
         this.#log.error({ function: event.name, err: event.error }, "a commit hook has failed");
         break;

@@ -9,6 +9,7 @@ import { codeOf } from "@khonsu/core/errors";
 import type { App, Migration, TableTypes } from "../definition.ts";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import { prepareOutcomes } from "../execution/outcomes.ts";
+import { addRecurringJobs } from "../jobs/recurring.ts";
 import type { Environment } from "../options.ts";
 import { hasPlaceholders } from "../route.ts";
 import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declarations.ts";
@@ -55,6 +56,7 @@ export async function prepareStore(
   await store.transact(async (tx) => {
     for (const route of new Set(mutations.map(({ route }) => route)))
       if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
+    await addRecurringJobs(tx, app, environment);
   }, SERIALIZABLE);
 }
 

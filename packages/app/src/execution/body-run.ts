@@ -2,6 +2,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import type { TransactionHandle } from "@khonsu/core/transactions";
 import { tablesIn } from "../definition.ts";
+import { JobWriter } from "../jobs/job-writer.ts";
 import type { Environment } from "../options.ts";
 import { resultReply } from "../reply.ts";
 import { type Call, withinLimit } from "./call.ts";
@@ -41,6 +42,10 @@ export class BodyRun implements AppCode {
     this.#listener = listener;
   }
 
+  get user(): string | undefined {
+    return this.#call.user?.id;
+  }
+
   /** Call it after `isolate`. */
   start(): void {
     const { stuck, supervisor } = this.#environment;
@@ -65,10 +70,9 @@ export class BodyRun implements AppCode {
     try {
       const taken = call.takeArguments();
       const args = taken instanceof Promise ? await taken : taken;
-      const result = await call.definition.run(
-        { tables: tablesIn(tx, call.tables), tx, user: call.user },
-        args,
-      );
+      const jobs = call.jobs && new JobWriter(call.jobs, tx, call.definition.route, call.args);
+      const context = { tables: tablesIn(tx, call.tables), tx, user: call.user, jobs };
+      const result = await call.definition.run(context, args);
       reply = withinLimit(resultReply(result), environment);
     } catch (thrown) {
       error = thrown;

@@ -3,6 +3,7 @@ import { isKhonsuError, type MaybePromise, type Store } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import type { AppFunction, TableTypes } from "../definition.ts";
 import { isAppError } from "../errors.ts";
+import type { JobScope } from "../jobs/job-writer.ts";
 import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { errorReply, refusal } from "../reply.ts";
@@ -19,6 +20,12 @@ export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as
 export interface Call extends CallIdentity {
   readonly definition: AppFunction;
   readonly tables: TableTypes;
+  /** Undefined for a query. */
+  readonly jobs: JobScope | undefined;
+  /** Whether it is a step of a job, which gives way to the calls of clients (AP-43). */
+  readonly isJob: boolean;
+  /** As JSON, for the placeholders in the route. */
+  readonly args: string | undefined;
   /** The arguments for one run of the body, which may change them. */
   readonly takeArguments: () => MaybePromise<unknown>;
   /** Undefined for a query, and for a call without an id. */
@@ -31,7 +38,7 @@ export interface Call extends CallIdentity {
 
 /** AP-9: the reply to a call that has failed. Only an `AppError` and a timeout say why. */
 export function failureReply(
-  { name, onFailure }: Pick<Call, "name" | "onFailure">,
+  { name, onFailure, user }: Pick<Call, "name" | "onFailure"> & Partial<Pick<Call, "user">>,
   thrown: unknown,
   environment: Environment,
 ): string {
@@ -43,7 +50,7 @@ export function failureReply(
     error = unsendable;
   }
   const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
-  environment.onEvent({ kind: "failed", name, id, error });
+  environment.onEvent({ kind: "failed", name, id, error, user: user?.id });
   onFailure?.(error);
   return refusal("KHONSU_FUNCTION_FAILED", `${name} has failed; the log has the details under ${id}`, { id });
 }

@@ -40,6 +40,8 @@ interface UnfinishedCall {
 const BATCH_RETRIES = 10;
 /** Expired outcomes are removed this many times per retention period. */
 const REMOVALS_PER_RETENTION = 12;
+/** In one of so many batches, jobs run before the calls of clients. */
+const JOBS_FIRST_EVERY = 4;
 
 export class MutationQueue {
   readonly #log: OutcomeLog;
@@ -57,6 +59,7 @@ export class MutationQueue {
   #isClosed = false;
   /** When the last call was added, by the runtime's clock. */
   #usedAt = 0;
+  #batchesWithJobs = 0;
 
   constructor(route: string, store: AppStore, alone: AloneRunner, environment: Environment) {
     this.#log = new OutcomeLog(route, environment);
@@ -101,6 +104,7 @@ export class MutationQueue {
   #enqueue(call: Call): Promise<string> {
     const { limits, runtime, stuck } = this.#environment;
     const { id, name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
+    const { args, isJob, jobs } = call;
     this.#usedAt = runtime.now();
     const expiresAt = this.#usedAt - stuck.lostMs + limits.timeoutMs;
     return new Promise((resolve) => {
@@ -110,6 +114,9 @@ export class MutationQueue {
         name,
         definition,
         tables,
+        jobs,
+        isJob,
+        args,
         user,
         takeArguments,
         outcome,
@@ -144,6 +151,7 @@ export class MutationQueue {
   #takeBatch(): QueuedCall[] {
     const [batch, blocked]: [QueuedCall[], QueuedCall[]] = [[], []];
     let count = 0;
+    if (this.#waiting.some(({ isJob }) => isJob)) this.#shareWithJobs();
     for (const call of this.#waiting) {
       if (batch.length === this.#environment.limits.batchCallsMax) break;
       count++;
@@ -161,6 +169,14 @@ export class MutationQueue {
     }
     this.#waiting = blocked.concat(this.#waiting.slice(count));
     return batch;
+  }
+
+  /** AP-43: a batch ends after a time, so those that come first in it get that time. Jobs have no order. */
+  #shareWithJobs(): void {
+    const jobs = this.#waiting.filter(({ isJob }) => isJob);
+    const calls = this.#waiting.filter(({ isJob }) => !isJob);
+    const areJobsFirst = ++this.#batchesWithJobs % JOBS_FIRST_EVERY === 0;
+    this.#waiting = areJobsFirst ? jobs.concat(calls) : calls.concat(jobs);
   }
 
   /** Runs the calls as one transaction, or else in halves. Returns those that are left for the next batch. */

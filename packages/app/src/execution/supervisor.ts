@@ -9,6 +9,8 @@ import type { NextTurn } from "../next-turn.ts";
 export interface AppCode {
   /** Of the function. */
   readonly name: string;
+  /** The id of the user who has called it. */
+  readonly user?: string | undefined;
   /**
    * The code has been ended after it has kept the thread for so long, and its promises will never settle.
    * @param isCertain false if other code that was running may have been the stuck one

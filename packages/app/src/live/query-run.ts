@@ -109,6 +109,8 @@ export class QueryRun {
       name,
       definition,
       tables: app.tables,
+      jobs: undefined,
+      isJob: false,
       user,
       onFailure,
       outcome: undefined,
@@ -117,6 +119,7 @@ export class QueryRun {
     const calls = parts.map((args) => ({
       ...shared,
       id: args,
+      args,
       takeArguments: () => validArguments(name, definition, args || undefined, environment),
     }));
     await Promise.all(

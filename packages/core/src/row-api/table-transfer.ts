@@ -46,6 +46,11 @@ export interface TableTransfer {
   ): void;
   /** Lists tables in key order. Of those that the transaction has written it reads all rows. */
   listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
+  /**
+   * Selects among the keys of the newest commit. Unlike a listing, it touches no value and counts as no read.
+   * Only a store that has all keys in its process offers it.
+   */
+  findKeys?(isWanted: (key: string) => boolean): string[];
 }
 
 /** The transactions of all stores have these methods, which are not part of their public types. @internal */

@@ -372,6 +372,15 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   }
 
   /** @internal */
+  findKeys(isWanted: (key: string) => boolean): string[] {
+    const keys: string[] = [];
+    const cursor = this.#state.host.manager.store.ascend("");
+    for (let chain = cursor.next(); chain !== undefined; chain = cursor.next())
+      if (chain.newest.value !== undefined && isWanted(chain.key)) keys.push(chain.key);
+    return keys;
+  }
+
+  /** @internal */
   listTables(options: ListOptions = {}): TableSummary[] {
     const { bytesMin = 0 } = options;
     const tables: TableSummary[] = [];

@@ -1,0 +1,131 @@
+/** AP-37: `jobs.add` and `jobs.cancel`. They only operate on rows, so their call stays in its batch. */
+import { checkKey, type MaybePromise, type TransactionContext } from "@khonsu/core";
+import { isDate } from "@khonsu/core/platform";
+import { validArguments } from "../admission.ts";
+import type { App, AppFunction } from "../definition.ts";
+import { toJson } from "../json.ts";
+import type { Environment } from "../options.ts";
+import { ROUTE_LENGTH_MAX, routeFor } from "../route.ts";
+import { createJobTable, jobTable, keyedSlot, MARKER_SLOT, newJobId, STATE } from "./job-table.ts";
+import type { JobOptions, JobRouteOptions, Jobs, JobTarget } from "./jobs.ts";
+
+const KEY_LENGTH_MAX = 256;
+
+/** What the calls of one version of an app share. */
+export interface JobScope {
+  /** Those of the functions that can be jobs. */
+  readonly names: ReadonlyMap<object, string>;
+  readonly environment: Environment;
+  /** The time from which `afterMs` counts, in milliseconds since 1970. */
+  readonly now: () => number;
+  /** Called after the commit of a job. Undefined on a node, which learns of jobs from its shards. */
+  readonly onAdded: ((route: string, dueAt: number) => void) | undefined;
+}
+
+export function isJobTarget({ access, kind }: AppFunction): boolean {
+  return access === "internal" && kind !== "query";
+}
+
+export function jobNamesOf({ functions }: App): Map<AppFunction, string> {
+  return new Map(
+    Object.entries(functions).flatMap(([name, each]) => (isJobTarget(each) ? [[each, name]] : [])),
+  );
+}
+
+export class JobWriter implements Jobs {
+  readonly #scope: JobScope;
+  readonly #tx: TransactionContext;
+  readonly #route: string;
+  readonly #args: string | undefined;
+
+  /** @param args of the call as JSON, for the placeholders in its route. Few calls need them filled in. */
+  constructor(scope: JobScope, tx: TransactionContext, route: string, args: string | undefined) {
+    this.#scope = scope;
+    this.#tx = tx;
+    this.#route = route;
+    this.#args = args;
+  }
+
+  add(target: JobTarget, given?: unknown, options: JobOptions = {}): MaybePromise<string> {
+    const { environment, now, onAdded } = this.#scope;
+    const { afterMs, at, key, ...others } = options;
+    const name = this.#nameOf(target, "add");
+    const refuse = (why: string) => new TypeError(`Cannot add a job for ${name}: ${why}`);
+    const route = this.#routeOf(others, refuse);
+    const dueAt = dueTimeOf(afterMs, at, now(), refuse);
+    const id = newJobId(environment);
+    const slot = keyedSlot(name, key === undefined ? id : checkedKey(key, refuse));
+    const args = given === undefined ? undefined : toJson(given);
+    const { resultBytesMax } = environment.limits;
+    if (args !== undefined && args.length > resultBytesMax)
+      throw new RangeError(`Cannot add a job for ${name}: its arguments exceed ${resultBytesMax} characters`);
+    const table = jobTable(this.#tx, route);
+    const write = (): string => {
+      table.upsert({ slot, function: name, id, state: STATE.pending, dueAt, attempt: 0, args });
+      if (onAdded !== undefined) this.#tx.onCommit(() => onAdded(route, +dueAt));
+      return id;
+    };
+    const writeOrCreate = (): MaybePromise<string> =>
+      then(table.get(MARKER_SLOT, ONLY_STATE), (marker) =>
+        marker === undefined ? createJobTable(this.#tx, route).then(write) : write(),
+      );
+    return then(validArguments(name, target as AppFunction, args, environment), () => {
+      if (key === undefined || target.kind !== "action") return writeOrCreate();
+      // AP-41: a new id would repeat the effect of an action that has begun.
+      return then(table.get(slot, ONLY_STATE), (row) =>
+        row === undefined || row.state === STATE.pending ? writeOrCreate() : row.id,
+      );
+    });
+  }
+
+  cancel(target: JobTarget, key: string, options: JobRouteOptions = {}): MaybePromise<boolean> {
+    const name = this.#nameOf(target, "cancel");
+    const refuse = (why: string) => new TypeError(`Cannot cancel a job of ${name}: ${why}`);
+    const table = jobTable(this.#tx, this.#routeOf(options, refuse));
+    const slot = keyedSlot(name, checkedKey(key, refuse));
+    return then(
+      table.get(slot, ONLY_STATE),
+      (row) => row?.state === STATE.pending && then(table.delete(slot), () => true),
+    );
+  }
+
+  #nameOf(target: JobTarget, verb: string): string {
+    const name = this.#scope.names.get(target);
+    if (name !== undefined) return name;
+    const what = 'an action or a mutation with access "internal", and be passed to define';
+    throw new TypeError(`Cannot ${verb} the job: its function must be ${what}`);
+  }
+
+  #routeOf({ route, ...others }: JobRouteOptions, refuse: Refuse): string {
+    // A misspelt `afterMs` would otherwise run the job at once.
+    const [unknown] = Object.keys(others);
+    if (unknown !== undefined) throw refuse(`there is no option "${unknown}"`);
+    if (route === undefined) return routeFor(this.#route, this.#args);
+    checkKey(route);
+    if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
+    return route;
+  }
+}
+
+type Refuse = (why: string) => TypeError;
+
+const ONLY_STATE = { columns: ["id", "state"] } as const;
+
+function dueTimeOf(afterMs: unknown, at: unknown, now: number, refuse: Refuse): Date {
+  if (at !== undefined && afterMs !== undefined) throw refuse("give either at or afterMs");
+  if (at !== undefined && !isDate(at)) throw refuse("at must be a Date");
+  if (afterMs !== undefined && typeof afterMs !== "number") throw refuse("afterMs must be a number");
+  const dueAt = new Date(at?.getTime() ?? now + (afterMs ?? 0));
+  if (Number.isNaN(+dueAt)) throw refuse("its time is not a valid date");
+  return dueAt;
+}
+
+function checkedKey(key: unknown, refuse: Refuse): string {
+  if (typeof key === "string" && key.length <= KEY_LENGTH_MAX && !/\p{Surrogate}/u.test(key)) return key;
+  throw refuse(`key must be well-formed text of up to ${KEY_LENGTH_MAX} characters`);
+}
+
+/** An embedded store responds at once, and a mistake is then thrown even if the body does not await it. */
+function then<T, R>(value: MaybePromise<T>, next: (value: T) => MaybePromise<R>): MaybePromise<R> {
+  return value instanceof Promise ? value.then(next) : next(value);
+}

@@ -1,0 +1,33 @@
+/** AP-40: a mutation with `everyMs` has one row, on its route, whose due time moves on with each run. */
+import type { TransactionContext } from "@khonsu/core";
+import type { App } from "../definition.ts";
+import type { Environment } from "../options.ts";
+import { createJobTable, jobTable, MARKER_SLOT, newJobId, recurringSlot, STATE } from "./job-table.ts";
+
+/** The first multiple of the period after the time. Runs thus never drift, and missed ones collapse. */
+export function nextRun(everyMs: number, time: number): Date {
+  return new Date((Math.floor(time / everyMs) + 1) * everyMs);
+}
+
+/** It removes no row, because an older version of the app may be the last to start. */
+export async function addRecurringJobs(
+  tx: TransactionContext,
+  app: App,
+  environment: Environment,
+): Promise<void> {
+  for (const [name, { everyMs, route }] of Object.entries(app.functions)) {
+    if (everyMs === undefined) continue;
+    const table = jobTable(tx, route);
+    const slot = recurringSlot(name);
+    const dueAt = nextRun(everyMs, environment.wallClock());
+    if ((await table.get(MARKER_SLOT)) === undefined) await createJobTable(tx, route);
+    const row = await table.get(slot);
+    if (row === undefined) {
+      const id = newJobId(environment);
+      table.upsert({ slot, function: name, id, state: STATE.recurring, dueAt, attempt: 0 });
+    } else if (+row.dueAt >= +dueAt + 2 * everyMs) {
+      // The period has become shorter. A row that is only a little ahead may have run on a faster clock.
+      await table.update(slot, { dueAt });
+    }
+  }
+}
