@@ -24,6 +24,7 @@ const server = createServer((request, response) => {
     report: async () => sampleReport(300),
     metrics: new NodeMetrics(1, status, false),
     pages: [(path, _, response) => path === "/" && response.end("the page") !== undefined],
+    data: (path, _, response) => path === "/data/rows.json" && response.end("rows") !== undefined,
     admin: () => false,
     audience,
     access: { authenticator, needsCertificate: false },
@@ -35,16 +36,26 @@ const server = createServer((request, response) => {
 beforeAll(() => new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve)));
 afterAll(() => server.close());
 
-async function statuses(authorization?: string): Promise<number[]> {
+async function statuses(authorization?: string, paths = PATHS): Promise<number[]> {
   const { port } = server.address() as AddressInfo;
   const headers = authorization === undefined ? {} : { authorization };
-  const responses = PATHS.map((path) => fetch(`http://127.0.0.1:${port}${path}`, { headers }));
+  const responses = paths.map((path) => fetch(`http://127.0.0.1:${port}${path}`, { headers }));
   return (await Promise.all(responses)).map((response) => response.status);
 }
 
 test("everyone by default", async () => {
   audience = "public";
   expect(await statuses()).toEqual([200, 200, 200, 200]);
+});
+
+test("AP-46: stored data needs a token even if the pages are public", async () => {
+  audience = "public";
+  const paths = ["/data/rows.json", "/data/"];
+  expect(await statuses(undefined, paths)).toEqual([401, 401]);
+  expect(await statuses(`Bearer ${TOKEN}x`, paths)).toEqual([401, 401]);
+  expect((await statuses(`Bearer ${TOKEN}`, paths))[0]).toBe(200);
+  audience = "nobody";
+  expect(await statuses(`Bearer ${TOKEN}`, paths)).toEqual([404, 404]);
 });
 
 test("clients present their token, in a header or as a browser's password", async () => {

@@ -17,8 +17,9 @@ export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts"
 export type { AppCode, Supervisor } from "./execution/supervisor.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
-export { JobRunner } from "./jobs/job-runner.ts";
+export { type JobSummary, summarizeJobs } from "./jobs/job-summary.ts";
 export { routeOfJobTable } from "./jobs/job-table.ts";
+export { type FollowLedKeys, ShardJobs } from "./jobs/shard-jobs.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";
 export { ClientSubscriptions, type RoundSink } from "./live/client-subscriptions.ts";
 export type { QuerySource } from "./live/query-source.ts";

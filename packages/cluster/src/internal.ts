@@ -10,6 +10,7 @@ export {
   type StoppedNodeOptions,
   tablesToBackUp,
 } from "./backup/index.ts";
+export { jobTablesLast } from "./backup/job-tables-last.ts";
 export { restoreValues } from "./backup/restore.ts";
 export {
   type ComparisonReport,
@@ -47,6 +48,7 @@ export type { DirectoryRefusalCode } from "./errors.ts";
 export type { GrowthReport } from "./migration/growth/index.ts";
 export type { StalledMigration } from "./migration/migration-progress.ts";
 export type { ShardChange } from "./migration/plan-migration.ts";
+export { LedKeys } from "./node/led-keys.ts";
 export type { Router } from "./node/router.ts";
 export {
   COOLDOWN_MS_DEFAULT,

@@ -1,5 +1,5 @@
 // Bugs in the execution of functions (docs/internals/spec/functions.md). The simulator must notice those of
-// `calls`, and the tests of `@khonsu/app` those of `functions`.
+// `calls` and `jobs`, and the tests of `@khonsu/app` those of `functions`.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
@@ -183,4 +183,34 @@ export const functionsMutants: MutantSuite = {
   packages,
   trial: vitestTrial(5, { root: "app", args: "batches exactly-once routes differential" }),
   mutants: inTests,
+};
+
+const ofJobs: readonly Mutant[] = [
+  {
+    name: "ap-38-step-unchecked",
+    description: "A step of a job runs although another runner has taken one since.",
+    file: app("jobs/job-table.ts"),
+    search: "row?.id === id && row.state === state && row.attempt === attempt && +row.dueAt === +dueAt",
+    replace: "row?.id === id",
+  },
+  {
+    name: "ap-41-begun-action-cancelled",
+    description: "An action can be cancelled after an attempt has begun.",
+    file: app("jobs/job-writer.ts"),
+    search: "(row) => row?.state === STATE.pending &&",
+    replace: "(row) => row !== undefined &&",
+  },
+  {
+    name: "ap-44-new-leader-does-not-search",
+    description: "A node learns only of the job tables that change while it leads.",
+    file: "packages/cluster/src/node/led-keys.ts",
+    search: "void inSlices(this.#runtime, this.#search(replica, followed));",
+    replace: "",
+  },
+];
+
+export const jobsMutants: MutantSuite = {
+  packages,
+  trial: { kind: "simulator", target: "cluster", profile: "jobs", seedsMax: 200, minutesMax: 5 },
+  mutants: ofJobs,
 };

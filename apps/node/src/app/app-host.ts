@@ -1,11 +1,13 @@
 /** The app of a node. It connects the route, the users and the other nodes to the version that serves. */
 import type { AppFunction, AppStore } from "@khonsu/app";
 import {
+  type FollowLedKeys,
   type ForwardedCall,
   Forwarder,
   type ForwardingOptions,
   type Position,
   refusal,
+  ShardJobs,
   SOCKET_PATH,
   serveForwarded,
 } from "@khonsu/app/internal";
@@ -19,6 +21,7 @@ import type { HttpAccess } from "../node/http/http-access.ts";
 import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { Telemetry } from "../node/metrics/telemetry.ts";
 import { authenticatesPeers } from "../node/security/open-to-peers.ts";
+import type { AppLogView } from "../page/data/data-route.ts";
 import { AppLog } from "./app-log.ts";
 import { appRoute } from "./app-route.ts";
 import { AppSocket, type AppSocketOptions } from "./app-socket.ts";
@@ -26,6 +29,7 @@ import { CallerLimits } from "./caller-limits.ts";
 import { Deployments } from "./deployments.ts";
 import { keySourceOf } from "./key-sources.ts";
 import { loadApp } from "./load-app.ts";
+import { RecentLines } from "./recent-lines.ts";
 import { SubscriptionLimits } from "./subscription-limits.ts";
 import { isolatedShards } from "./supervision/isolated-shards.ts";
 import { Watchdog } from "./supervision/watchdog.ts";
@@ -39,6 +43,7 @@ export interface AppHostOptions {
   readonly storeWith: (wrap: (shards: ShardAccess) => ShardAccess) => AppStore;
   readonly telemetry: Pick<Telemetry, "log" | "metrics">;
   readonly forwarding: ForwardingOptions;
+  readonly followLedKeys: FollowLedKeys;
   /** Whether the node owns its process. */
   readonly isProcess: boolean;
 }
@@ -55,13 +60,23 @@ export class AppHost {
   readonly #deployments: Deployments;
   readonly #users: Users | undefined;
   readonly #forwarder: Forwarder;
+  readonly #recent: RecentLines;
+  /** Undefined until the app serves. */
+  #jobs: ShardJobs | undefined = undefined;
   #isClosed = false;
 
-  private constructor(options: AppHostOptions, deployments: Deployments, users: Users | undefined) {
+  private constructor(
+    options: AppHostOptions,
+    deployments: Deployments,
+    users: Users | undefined,
+    recent: RecentLines,
+  ) {
     this.#options = options;
     this.#deployments = deployments;
     this.#users = users;
     this.#forwarder = new Forwarder(options.forwarding);
+    this.#recent = recent;
+    deployments.listeners.add(() => this.#onVersion());
   }
 
   /**
@@ -74,7 +89,9 @@ export class AppHost {
       const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
       throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
     }
-    const log = new AppLog(telemetry.log);
+    const recent = new RecentLines();
+    const logger = recent.keepingErrorsOf(telemetry.log);
+    const log = new AppLog(logger);
     const unread = config.users?.jwks ? "users.jwks could not be fetched" : "users.keyFile could not be read";
     const onFailure = (err: unknown) => log.warn(`the keys of ${unread}`, { err });
     const platform = { runtime: systemRuntime, wallClock: Date.now, onFailure };
@@ -82,9 +99,7 @@ export class AppHost {
       config.users && (await Users.open(config.users, { ...platform, source: keySourceOf(config.users) }));
     const limitMs = settings.blockingMs ?? settings.timeoutMs;
     const isDeploying = (): boolean => deployments.isDeploying;
-    const watchdog = options.isProcess
-      ? new Watchdog({ limitMs, log: telemetry.log, isDeploying })
-      : undefined;
+    const watchdog = options.isProcess ? new Watchdog({ limitMs, log: logger, isDeploying }) : undefined;
     const tracker = watchdog?.tracker;
     const deployments = new Deployments({
       settings,
@@ -97,11 +112,12 @@ export class AppHost {
       print: settings.watch && options.isProcess ? (text) => process.stderr.write(text) : undefined,
     });
     watchdog?.start();
+    if (tracker !== undefined) recent.keepConsole(() => tracker.current);
     await deployments.open().catch((error) => {
       users?.close();
       throw error;
     });
-    return new AppHost(options, deployments, users);
+    return new AppHost(options, deployments, users, recent);
   }
 
   /** Undefined until the app serves. */
@@ -121,6 +137,10 @@ export class AppHost {
 
   get warnings(): readonly string[] {
     return [...(this.failure === undefined ? this.#deployments.notes : []), ...(this.#users?.warnings ?? [])];
+  }
+
+  get log(): AppLogView {
+    return { lines: this.#recent.lines, refusal: this.#deployments.refusal };
   }
 
   start(): void {
@@ -172,10 +192,20 @@ export class AppHost {
     });
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosed = true;
     this.#users?.close();
-    return this.#deployments.close();
+    // The actions need the app to store their outcomes.
+    if (this.#jobs !== undefined) await this.#jobs.close();
+    await this.#deployments.close();
+  }
+
+  #onVersion(): void {
+    const { followLedKeys, telemetry } = this.#options;
+    const { jobSteps, queries } = this.#deployments.current!.running;
+    queries.onRun = (name) => telemetry.metrics.functions.onSubscriptionRun(name);
+    if (this.#jobs !== undefined) this.#jobs.deploy(jobSteps);
+    else if (!this.#isClosed) this.#jobs = new ShardJobs(jobSteps, followLedKeys);
   }
 
   #respond(call: ForwardedCall, position: Position | undefined): Promise<string> {

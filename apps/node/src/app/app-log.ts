@@ -17,7 +17,10 @@ export class AppLog {
   readonly onEvent = (event: AppEvent): void => {
     switch (event.kind) {
       case "failed":
-        this.#log.error({ function: event.name, id: event.id, err: event.error }, "a function has failed");
+        this.#log.error(
+          { function: event.name, id: event.id, user: event.user, err: event.error },
+          "a function has failed",
+        );
         break;
       case "jobFailed":
         this.#log.error({ function: event.name, job: event.id, err: event.error }, "a job has failed");

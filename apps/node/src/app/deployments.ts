@@ -27,7 +27,7 @@ const FIRST_LOAD_MS = 5000;
 const REASON_LENGTH_MAX = 400;
 
 export class Deployments {
-  /** A version that is replaced needs no closing: it finishes its calls, and then has no timers. */
+  /** A version that is replaced needs no closing: it finishes its calls and jobs, and then has no timers. */
   current: ServingVersion | undefined = undefined;
   /** Called whenever a version begins to serve. */
   readonly listeners = new Set<() => void>();
@@ -53,6 +53,11 @@ export class Deployments {
   /** Why no version serves, nor will until the next reload. */
   get failure(): Error | undefined {
     return this.current === undefined && this.#open.size === 0 ? this.#refusal?.error : undefined;
+  }
+
+  /** Why the newest version was refused, in full. */
+  get refusal(): string | undefined {
+    return this.#refusal && describeFailure(this.#refusal.error);
   }
 
   get isDeploying(): boolean {

@@ -17,7 +17,7 @@ import {
   type ClusterWatchOptions,
   type ShardAccess,
 } from "@khonsu/cluster";
-import { ReplicaComparison, SHARD_BYTES_DEFAULT } from "@khonsu/cluster/internal";
+import { LedKeys, ReplicaComparison, SHARD_BYTES_DEFAULT } from "@khonsu/cluster/internal";
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
@@ -34,6 +34,7 @@ import {
 } from "@khonsu/transport-connect/internal";
 import type { AppHost } from "../app/app-host.ts";
 import { flightAccess } from "../flight/flight-access.ts";
+import { dataRoute } from "../page/data/data-route.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "./client-access.ts";
 import { Closers } from "./closers.ts";
@@ -46,7 +47,7 @@ import { hostGroups } from "./consensus/host-groups.ts";
 import type { HostedGroups } from "./consensus/hosted-groups.ts";
 import { describeNode } from "./describe-node.ts";
 import { ADMIN_PATH, adminRoute } from "./http/admin-route.ts";
-import { APP_PATH, type HttpRoute, httpRoutes, REPORT_PATHS } from "./http/http-routes.ts";
+import { APP_PATH, DATA_PATHS, type HttpRoute, httpRoutes, REPORT_PATHS } from "./http/http-routes.ts";
 import { introductionTo } from "./introduction.ts";
 import { createLogger } from "./logger.ts";
 import { Telemetry } from "./metrics/telemetry.ts";
@@ -66,6 +67,8 @@ import { VERSION } from "./version.ts";
 
 /** The interval at which a waiting node checks whether it is ready, in milliseconds. */
 const READY_POLL_MS = 20;
+/** How long the status page waits for rows, in milliseconds. */
+const PAGE_READ_MS = 10_000;
 /** The channel between nodes for membership requests. */
 const DIRECTORY_CHANNEL = "directory";
 /** The channel between nodes for the digests by which replicas are compared. */
@@ -160,7 +163,8 @@ export class KhonsuNode implements RunningNode {
 
   /** The paths that the node serves, excluding additional pages. A test checks the access rules of each. */
   get paths(): readonly string[] {
-    return [...(this.#server?.paths ?? []), ...REPORT_PATHS, ADMIN_PATH, ...(this.#app ? [APP_PATH] : [])];
+    const own = [...REPORT_PATHS, ...DATA_PATHS, ADMIN_PATH, ...(this.#app ? [APP_PATH] : [])];
+    return [...(this.#server?.paths ?? []), ...own];
   }
 
   /** Opens the parts and starts to take part in the cluster. */
@@ -366,6 +370,7 @@ export class KhonsuNode implements RunningNode {
       storeWith: (wrap) => this.#appStore(wrap),
       telemetry: this.#telemetry,
       forwarding,
+      followLedKeys: (isWanted, onKey) => new LedKeys(this.#member!.node, systemRuntime, isWanted, onKey),
       isProcess: this.#isProcess,
     });
   }
@@ -544,6 +549,10 @@ export class KhonsuNode implements RunningNode {
       report: () => this.#reporter.report(),
       metrics,
       pages: this.#pages,
+      data: dataRoute({
+        read: (body) => this.#own().transact(body, { readOnly: true, timeout: PAGE_READ_MS }),
+        appLog: () => this.#app?.log,
+      }),
       admin: adminRoute(member, access),
       app: app?.http,
       audience: this.#config.pages,

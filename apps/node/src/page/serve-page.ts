@@ -1,7 +1,7 @@
 /**
- * Serves the status page and its files on the node's HTTP listener: `GET /` and the paths below `/page/`. All
- * files are read once, at startup. The page loads nothing from elsewhere, and a content security policy makes
- * the browser enforce that.
+ * Serves the status page and its files on the node's HTTP listener: `/`, `/data/` and the paths below
+ * `/page/`. All files are read once, at startup. The page loads nothing from elsewhere, and a content
+ * security policy makes the browser enforce that.
  */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -16,11 +16,15 @@ interface Asset {
 
 const FILES: Readonly<Record<string, string>> = {
   "index.html": "text/html; charset=utf-8",
+  "data.html": "text/html; charset=utf-8",
   "page.css": "text/css; charset=utf-8",
   "icon.svg": "image/svg+xml",
   "chart.js": "text/javascript; charset=utf-8",
   "colors.js": "text/javascript; charset=utf-8",
   "conflicts.js": "text/javascript; charset=utf-8",
+  "data.js": "text/javascript; charset=utf-8",
+  "data-views.js": "text/javascript; charset=utf-8",
+  "links.js": "text/javascript; charset=utf-8",
   "format.js": "text/javascript; charset=utf-8",
   "main.js": "text/javascript; charset=utf-8",
   "ring.js": "text/javascript; charset=utf-8",
@@ -59,6 +63,7 @@ function loadAssets(): ReadonlyMap<string, Asset> {
     ),
   );
   assets.set("/", assets.get("/page/index.html")!);
+  assets.set("/data/", assets.get("/page/data.html")!);
   // The browser build is next to the one that Node resolves to.
   const lit = new URL("../lit-html.js", import.meta.resolve("lit-html"));
   assets.set("/page/lit-html.js", load(lit, "text/javascript; charset=utf-8"));

@@ -122,6 +122,8 @@ export interface FunctionReport {
   /** The calls that have ended with any other error. */
   readonly failures: number;
   readonly callsPerSecond: number;
+  /** How often subscriptions have run the query. They are not among the calls. Absent if none has. */
+  readonly subscriptionRuns?: number;
   /** The latency over the last two minutes; null if there was no call. */
   readonly latencyMs: Quantiles | null;
 }

@@ -160,7 +160,13 @@ function functionReports(digests: readonly NodeDigest[]): FunctionReport[] {
         for (const field of Object.keys(total) as (keyof typeof total)[]) total[field] += part[field];
         for (const [bucket, count] of part.latency) counts.addToBucket(bucket, count);
       }
-      return { name, ...total, latencyMs: counts.quantiles() };
+      const subscriptionRuns = parts.reduce((sum, part) => sum + (part.subscriptionRuns ?? 0), 0);
+      return {
+        name,
+        ...total,
+        ...(subscriptionRuns > 0 && { subscriptionRuns }),
+        latencyMs: counts.quantiles(),
+      };
     },
   );
   return reports.sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -145,6 +145,8 @@ const ROUTES: readonly Route[] = [
   call(flight.doAction, "read", sqlAction("select 1"), GRPC),
   call(flight.listActions, "read", {}, GRPC),
   ...["/", "/page/main.js", "/status.json", "/cluster.json", "/metrics"].map(page),
+  ...["/data/", "/data/tables.json", "/data/jobs.json", "/data/log.json"].map(page),
+  { ...page("/data/rows.json"), served: "InvalidArgument" },
   {
     path: "/admin/directory",
     needs: "write",
@@ -253,7 +255,7 @@ const unauthenticated = (route: Route) =>
 const readsBody = ({ method, path }: Route) => method !== "GET" && !path.endsWith("/DoExchange");
 
 test("the table has every route of a node", () => {
-  const pages = ["/", "/page/main.js"];
+  const pages = ["/", "/page/main.js", "/data/"];
   expect(new Set([...ROUTES.map(({ path }) => path.replace(/^\/app\/.*/, "/app/")), ...SOCKETS])).toEqual(
     new Set([...guarded.paths, ...pages]),
   );

@@ -96,7 +96,7 @@ test("shows the cluster, and loads nothing from other hosts", async (context) =>
   expect(found).toMatchObject({
     arcs: 16,
     shards: 16,
-    functions: ["book", "3,600", "28/s", "120", "10", "2 ms", "2 ms"],
+    functions: ["book", "3,600", "28/s", "120", "10", "2 ms", "2 ms", "0"],
     versions: ["3f9c01d2", "3f9c01d2", "3f9c01d2", "77ab5e10"],
     conflicts: ["Write–write conflict", "Read–write conflict", "Key held by a prepared transaction"],
     tiles: {

@@ -120,16 +120,18 @@ class JobRun {
   }
 
   async #runRecurring(definition: AppFunction): Promise<StepEnd> {
-    const next = () => nextRun(definition.everyMs!, Math.max(this.#control.now(), +this.#job.dueAt));
+    const everyMs = definition.everyMs!;
+    const next = () => ({
+      dueAt: nextRun(everyMs, Math.max(this.#control.now(), +this.#job.dueAt)),
+      everyMs,
+    });
     const end = await this.#runBody(async ({ slot }, table, context) => {
-      await table.update(slot, { dueAt: next(), attempt: 0, error: null, postponedAt: null });
+      await table.update(slot, { ...next(), attempt: 0, error: null, postponedAt: null });
       await definition.run(context, undefined);
     });
     if (end.kind !== "threw") return end;
     const changes = { attempt: this.#job.attempt + 1, error: textOf(end.error), postponedAt: null };
-    const counted = await this.#commit(({ slot }, table) =>
-      table.update(slot, { ...changes, dueAt: next() }),
-    );
+    const counted = await this.#commit(({ slot }, table) => table.update(slot, { ...changes, ...next() }));
     if (counted.kind === "taken") this.#report(end.error);
     return counted;
   }
@@ -222,9 +224,9 @@ class JobRun {
     table.upsert({ ...row, slot: failedSlot(row), state: STATE.failed, dueAt: this.#after(WEEK_MS) });
   }
 
-  /** AP-29 holds for a job as for a call, because its attempts have one id. */
+  /** AP-29 holds for a job as for a call. A stuck `run` has another id, so that it does not stop `finish`. */
   #runBody(step: Step): Promise<StepEnd> {
-    return this.#commit(step, this.#job.id);
+    return this.#commit(step, `body of ${this.#job.id}`);
   }
 
   async #commit(step: Step, id?: string): Promise<StepEnd> {

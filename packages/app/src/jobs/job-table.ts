@@ -3,8 +3,15 @@
  * replicated, migrated and backed up with the writes of their calls. This file has the format of that table
  * (docs/internals/spec/jobs.md).
  */
-import { date, optional, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
-import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
+import {
+  date,
+  type MaybePromise,
+  optional,
+  type RowOf,
+  rowType,
+  type TransactionContext,
+} from "@khonsu/core";
+import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { idPrefixAt } from "../call-id.ts";
 import type { Environment } from "../options.ts";
 
@@ -20,6 +27,7 @@ const JobRow = rowType(
     error: optional(new Utf8()),
     outcome: optional(new Utf8()),
     postponedAt: optional(date()),
+    everyMs: optional(new Float64()),
   },
   { key: "slot", indexes: { byDue: { on: ["function", "dueAt"] } } },
 );
@@ -64,7 +72,7 @@ export type JobTable = ReturnType<typeof jobTable>;
 /** The name of a function has none of these separators, so slots of different kinds never collide. */
 export const keyedSlot = (name: string, key: string): string => `${name}:${key}`;
 export const recurringSlot = (name: string): string => `${name}*`;
-export const failedSlot = ({ function: name, id }: DueJob): string => `${name}!${id}`;
+export const failedSlot = ({ function: name, id }: Pick<Job, "function" | "id">): string => `${name}!${id}`;
 
 /**
  * This row shows that the table is declared. A read of the table as a whole would conflict with every other
@@ -73,16 +81,16 @@ export const failedSlot = ({ function: name, id }: DueJob): string => `${name}!$
 export const MARKER_SLOT = "declared";
 export const FIRST_FUNCTION = "A";
 
-export async function createJobTable(tx: TransactionContext, route: string): Promise<void> {
-  await tx.defineTable(jobTableOf(route), JobRow);
-  jobTable(tx, route).upsert({
-    slot: MARKER_SLOT,
-    function: "",
-    id: "",
-    state: "",
-    dueAt: new Date(0),
-    attempt: 0,
-  });
+const MARKER = { slot: MARKER_SLOT, function: "", id: "", state: "", dueAt: new Date(0), attempt: 0 };
+
+/**
+ * In a batch this evicts the call, and throws at once. A rejection would go unhandled if the next `add` in
+ * the same `Promise.all` then threw.
+ */
+export function createJobTable(tx: TransactionContext, route: string): MaybePromise<void> {
+  const defined = tx.defineTable(jobTableOf(route), JobRow);
+  const mark = () => jobTable(tx, route).upsert(MARKER);
+  return defined instanceof Promise ? defined.then(mark) : mark();
 }
 
 /** It is an idempotency key for other services, so it has 96 random bits after the time. */

@@ -67,7 +67,7 @@ export class JobWriter implements Jobs {
     };
     const writeOrCreate = (): MaybePromise<string> =>
       then(table.get(MARKER_SLOT, ONLY_STATE), (marker) =>
-        marker === undefined ? createJobTable(this.#tx, route).then(write) : write(),
+        marker === undefined ? then(createJobTable(this.#tx, route), write) : write(),
       );
     return then(validArguments(name, target as AppFunction, args, environment), () => {
       if (key === undefined || target.kind !== "action") return writeOrCreate();

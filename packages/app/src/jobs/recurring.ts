@@ -4,6 +4,9 @@ import type { App } from "../definition.ts";
 import type { Environment } from "../options.ts";
 import { createJobTable, jobTable, MARKER_SLOT, newJobId, recurringSlot, STATE } from "./job-table.ts";
 
+/** A row that is less far ahead is left alone, or a node with a slow clock would repeat its last run. */
+const CLOCK_ERROR_MS = 24 * 3_600_000;
+
 /** The first multiple of the period after the time. Runs thus never drift, and missed ones collapse. */
 export function nextRun(everyMs: number, time: number): Date {
   return new Date((Math.floor(time / everyMs) + 1) * everyMs);
@@ -24,10 +27,10 @@ export async function addRecurringJobs(
     const row = await table.get(slot);
     if (row === undefined) {
       const id = newJobId(environment);
-      table.upsert({ slot, function: name, id, state: STATE.recurring, dueAt, attempt: 0 });
-    } else if (+row.dueAt >= +dueAt + 2 * everyMs) {
-      // The period has become shorter. A row that is only a little ahead may have run on a faster clock.
-      await table.update(slot, { dueAt });
+      table.upsert({ slot, function: name, id, state: STATE.recurring, dueAt, attempt: 0, everyMs });
+    } else if (+row.dueAt - +dueAt > (row.everyMs === everyMs ? everyMs + CLOCK_ERROR_MS : 0)) {
+      // The period has become shorter, or a clock that was far ahead has set the time.
+      await table.update(slot, { dueAt, everyMs });
     }
   }
 }

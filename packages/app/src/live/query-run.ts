@@ -132,6 +132,7 @@ export class QueryRun {
 
   async #runParts(calls: readonly Call[], tx: TransactionContext): Promise<readonly string[]> {
     const { limits, runtime, supervisor } = this.#source.environment;
+    this.#source.onRun?.(this.#name);
     tx.onCommit((at) => {
       this.#at = at;
     });

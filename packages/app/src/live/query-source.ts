@@ -9,6 +9,8 @@ export class QuerySource {
   readonly environment: Environment;
   /** Each running query adds the function that ends it. */
   readonly onClose = new Set<() => void>();
+  /** Called whenever the query of a subscription runs. */
+  onRun: ((name: string) => void) | undefined = undefined;
   isClosed = false;
 
   constructor(app: App, store: AppStore, environment: Environment) {

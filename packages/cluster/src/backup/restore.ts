@@ -7,6 +7,7 @@
  */
 
 import type { TransactionContext } from "@khonsu/core";
+import { isJobTable } from "@khonsu/core/internal";
 import {
   type LoadOptions,
   loadRows,
@@ -18,6 +19,7 @@ import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
 import { type BackupValue, groupForRestore, readValues } from "./backup-values.ts";
+import { jobTablesLast } from "./job-tables-last.ts";
 import { verifyBackup } from "./read-backup.ts";
 
 export interface RestoreOptions {
@@ -36,7 +38,7 @@ export interface RestoreOptions {
 /**
  * Restores a backup. No other client may write meanwhile.
  *
- * @param open starts reading the backup from the beginning; called twice
+ * @param open starts reading the backup from the beginning; called twice, and once more if it has jobs
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
  * @throws any other error: some keys may have been written; retry with `resume`
  */
@@ -51,7 +53,9 @@ export async function restore(
   let [keys, bytes] = [0, 0];
   const writing = new Set<Promise<unknown>>();
   const failures: unknown[] = [];
-  await restoreValues(readValues(open(), { onEntry: (size) => (bytes += size) }), {
+  const onEntry = (size: number) => (bytes += size);
+  const values = jobTablesLast((isFirstPass) => readValues(open(), isFirstPass ? { onEntry } : {}));
+  await restoreValues(values, {
     store: { upload: (key, batches) => session.upload(key, batches, { inlineBytes: 0 }) },
     keysMax: keysPerTransaction,
     howToWrite,
@@ -61,6 +65,8 @@ export async function restore(
         keys += rows.size;
         onProgress?.({ keys, bytes });
       };
+      if ([...rows.keys()].some(isJobTable)) await Promise.all(writing);
+      if (failures.length > 0) throw failures[0];
       if (isLarge) return transact();
       while (writing.size >= transactionsMax) await Promise.race(writing);
       if (failures.length > 0) throw failures[0];

@@ -10,6 +10,7 @@ import { xxHash32 } from "@khonsu/core/values";
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { LogApplication } from "../ports/consensus.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
+import type { Install } from "../shard/certify.ts";
 import type { Command } from "../shard/command.ts";
 import { VALUE_FILES_VERSION } from "../shard/feature-versions.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
@@ -68,7 +69,7 @@ export class ShardLog implements LogApplication {
   #takenUpTo: CommitTimestamp | undefined = undefined;
   #lastPiece: number | undefined = undefined;
   #previousEpoch: PreviousEpoch | undefined = undefined;
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Set<(installs: readonly Install[]) => void>();
   #machine: ShardStateMachine;
   #shared = new SharedCommits(BEFORE_ANY);
   #history = new CommitHistory(BEFORE_ANY);
@@ -218,7 +219,7 @@ export class ShardLog implements LogApplication {
       const others = participants.filter((shard) => shard !== this.shard);
       this.#shared.note(timestamp, others);
     }
-    this.#changed();
+    this.#changed(applied.installed?.installs);
     if (mark !== undefined) return { status: applied.status, installed: applied.installed, mark };
     return build === undefined ? applied : { ...applied, build };
   }
@@ -286,8 +287,11 @@ export class ShardLog implements LogApplication {
     this.#changed();
   }
 
-  /** Calls `listener` after each change of the state. @returns a function that removes it */
-  listen(listener: () => void): () => void {
+  /**
+   * Calls `listener` after each change of the state, with the values that a commit has made visible.
+   * @returns a function that removes it
+   */
+  listen(listener: (installs: readonly Install[]) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -308,7 +312,7 @@ export class ShardLog implements LogApplication {
     });
   }
 
-  #changed(): void {
+  #changed(installs: readonly Install[] = NO_ITEMS): void {
     const { clock, idFloor, migration } = this.#machine;
     const { epoch } = migration;
     if (epoch !== this.#epoch) {
@@ -317,7 +321,7 @@ export class ShardLog implements LogApplication {
       this.#onLayout(migration.state.layout!);
     }
     this.#onTimestamp(Math.max(clock, idFloor) as CommitTimestamp);
-    for (const listener of this.#listeners) listener();
+    for (const listener of this.#listeners) listener(installs);
   }
 }
 

@@ -11,7 +11,8 @@ import { keysIn } from "../engine/batch-keys.ts";
 import { noteUniqueKeys, ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
 import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
-import { constraintViolated, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
+import { decodeCursor, encodeCursor } from "../table/cursor.ts";
+import { constraintViolated, entryColumns, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
 import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
@@ -86,6 +87,12 @@ export function writeRows(
     open.write(row, policy);
   }
   if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
+}
+
+/** @internal */
+export interface BatchPageOptions extends Pick<IndexQuery, "isReverse" | "limit"> {
+  readonly from: RecordBatch | undefined;
+  readonly after: string | undefined;
 }
 
 /** How the caller of `BatchTable.replace` runs its work. @internal */
@@ -209,6 +216,31 @@ export class BatchTable {
       limit,
     };
     return (await this.#access.select(metadata.keyColumn!, query, isLookup)) ?? emptyBatchOf(metadata.schema);
+  }
+
+  /**
+   * A page of a table that has a key, in the order of an index.
+   *
+   * @param from one row with the first columns of the index, at which the rows begin in their direction
+   * @param after the cursor of the previous page, which replaces `from`
+   * @throws KhonsuError `KHONSU_INVALID_RANGE` for the cursor of another index
+   */
+  async page(
+    { keyColumn, schema }: TableMetadata,
+    index: IndexDefinition,
+    { after, from, isReverse, limit }: BatchPageOptions,
+  ): Promise<{ readonly rows: RecordBatch; readonly cursor: string | undefined }> {
+    const on = entryColumns(columnsOfKey(keyColumn!), index.on);
+    const start =
+      after === undefined
+        ? { values: from === undefined ? [] : valuesOf(toRecordBatch(from), index), isAfter: isReverse }
+        : { values: decodeCursor(index.name, after, on.length), isAfter: !isReverse };
+    const [low, high] = isReverse ? [FIRST, start] : [start, LAST];
+    const query = { index: index.name, low, high, isReverse, limit: limit + 1 };
+    const found = (await this.#access.select(keyColumn!, query, false)) ?? emptyBatchOf(schema);
+    if (found.numRows <= limit) return { rows: found, cursor: undefined };
+    const last = valuesOf(found, { on }, limit - 1);
+    return { rows: found.slice(0, limit), cursor: encodeCursor(index.name, last) };
   }
 
   /**
@@ -342,9 +374,9 @@ function shareColumns(a: RecordBatch, b: RecordBatch, { on }: IndexDefinition): 
 }
 
 /** The values of those columns of the index that the batch has. */
-function valuesOf({ schema, data }: RecordBatch, { on }: IndexDefinition): SortValue[] {
+function valuesOf({ schema, data }: RecordBatch, { on }: Pick<IndexDefinition, "on">, row = 0): SortValue[] {
   return on
     .map((name) => schema.fields.findIndex((field) => field.name === name))
     .filter((at) => at >= 0)
-    .map((at) => sortValueAt(data.children[at]!, 0));
+    .map((at) => sortValueAt(data.children[at]!, row));
 }

@@ -7,3 +7,8 @@ const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
 export function isSystemTable(key: string): boolean {
   return SYSTEM_TABLE.test(key);
 }
+
+/** Whether the key is a table of an app's jobs, in any format. */
+export function isJobTable(key: string): boolean {
+  return key.includes("/khonsu.jobs.v");
+}

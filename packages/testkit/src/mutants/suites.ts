@@ -6,6 +6,7 @@ import type { MutantSuite } from "./mutant.ts";
 const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   "2pc": async () => (await import("../../mutants/2pc.ts")).twoPhaseMutants,
   calls: async () => (await import("../../mutants/functions.ts")).callsMutants,
+  jobs: async () => (await import("../../mutants/functions.ts")).jobsMutants,
   cluster: async () => (await import("../../mutants/cluster.ts")).clusterMutants,
   comparison: async () => (await import("../../mutants/comparison.ts")).comparisonMutants,
   core: async () => (await import("../../mutants/core.ts")).coreMutants,

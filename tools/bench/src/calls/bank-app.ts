@@ -20,9 +20,27 @@ const { query, mutation, define } = app({
   ],
 });
 
-let balanceRuns = 0;
+let [balanceRuns, jobRuns] = [0, 0];
+
+const interest = mutation({
+  access: "internal",
+  args: z.int(),
+  async run({ tables: { accounts } }, id) {
+    jobRuns++;
+    await accounts.update(id, { balance: (await accounts.get(id))!.balance });
+  },
+});
 
 export default define({
+  interest,
+  addJobs: mutation({
+    access: "internal",
+    args: z.object({ first: z.int(), count: z.int(), at: z.date() }),
+    async run({ jobs }, { at, count, first }) {
+      for (let id = first; id < first + count; id++) await jobs.add(interest, id % ACCOUNTS, { at });
+    },
+  }),
+  jobRuns: query({ access: "internal", run: () => jobRuns }),
   transfer: mutation({
     access: "internal",
     args: z.object({ from: z.int(), to: z.int(), amount: z.int() }),

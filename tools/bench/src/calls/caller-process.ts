@@ -1,4 +1,5 @@
 /** The callers of the suite `calls`, in a process of their own, as pgbench is. */
+import { setTimeout } from "node:timers/promises";
 import { type ConnectedApp, connectApp } from "@khonsu/app/client";
 import { Prng } from "@khonsu/testkit/simulator";
 import { Zipf } from "@khonsu/testkit/workloads";
@@ -13,6 +14,8 @@ export type ToCallers =
   | { readonly kind: "transfer"; readonly seconds: number; readonly callers: number; readonly skew: number }
   /** Replaces the subscribers. Each watches another account, and a few share a connection. */
   | { readonly kind: "subscribe"; readonly count: number }
+  /** Each job rewrites an account. They fall due together, this long after they have been added. */
+  | { readonly kind: "addJobs"; readonly count: number; readonly afterMs: number }
   /** Fails unless the accounts still hold their total. */
   | { readonly kind: "audit" | "close" };
 
@@ -24,12 +27,16 @@ export interface Transferred extends TimedRun {
   /** How often a transfer has changed an account with a subscriber, and how often a live query has run. */
   readonly affected: number;
   readonly reruns: number;
+  readonly jobRuns: number;
 }
 
 export type FromCallers = Transferred | { readonly kind: "done" };
 
 const SUBSCRIBERS_PER_CONNECTION = 10;
 const CALLS_PER_LATENCY = 16;
+const JOBS_PER_CALL = 2000;
+/** More than it takes to add one job, in milliseconds. */
+const ADDING_MS = 0.1;
 
 const prng = new Prng("calls");
 let addresses: readonly string[] = [];
@@ -52,6 +59,7 @@ replyToParent<ToCallers, FromCallers>(async (request) => {
     const webSocket = (url: string) => new CountingSocket(url);
     apis = addresses.map((address) => connectApp<typeof bank>({ addresses: [address], webSocket }));
   } else if (request.kind === "subscribe") await subscribe(request.count);
+  else if (request.kind === "addJobs") await addJobs(request);
   else if (request.kind === "audit") {
     const total = await apis[0]!.total();
     if (total !== ACCOUNTS * OPENING_BALANCE) throw new Error(`The accounts hold ${total}`);
@@ -64,7 +72,7 @@ async function transfer({ callers, seconds, skew }: ToCallers & { kind: "transfe
   const draw = () => zipf?.draw(prng) ?? prng.integer(0, ACCOUNTS - 1);
   const latencies: number[] = [];
   let [count, affected] = [0, 0];
-  const runsBefore = await apis[0]!.balanceRuns();
+  const [runsBefore, jobRunsBefore] = [await apis[0]!.balanceRuns(), await apis[0]!.jobRuns()];
   const [messagesBefore, cpuBefore, startedAt] = [messages, process.cpuUsage(), performance.now()];
   const caller = async (_: unknown, index: number) => {
     const { transfer } = apis[index % apis.length]!;
@@ -88,7 +96,19 @@ async function transfer({ callers, seconds, skew }: ToCallers & { kind: "transfe
     messages: messages - messagesBefore,
     affected,
     reruns: (await apis[0]!.balanceRuns()) - runsBefore,
+    jobRuns: (await apis[0]!.jobRuns()) - jobRunsBefore,
   };
+}
+
+async function addJobs({ afterMs, count }: ToCallers & { kind: "addJobs" }): Promise<void> {
+  const addedAt = Date.now() + count * ADDING_MS;
+  for (let first = 0; first < count; first += JOBS_PER_CALL)
+    await apis[0]!.addJobs({
+      first,
+      count: Math.min(JOBS_PER_CALL, count - first),
+      at: new Date(addedAt + afterMs),
+    });
+  await setTimeout(Math.max(0, addedAt - Date.now()));
 }
 
 async function subscribe(count: number): Promise<void> {

@@ -41,6 +41,10 @@ export class KhonsuBank implements AsyncDisposable {
     await this.#callers.call({ kind: "subscribe", count });
   }
 
+  async addJobs(count: number, afterMs: number): Promise<void> {
+    await this.#callers.call({ kind: "addJobs", count, afterMs });
+  }
+
   /** @throws Error if money was made or lost */
   async audit(): Promise<void> {
     await this.#callers.call({ kind: "audit" });

@@ -7,6 +7,7 @@ import { durable } from "./durable.ts";
 import { failover } from "./failover.ts";
 import { files } from "./files.ts";
 import { flight } from "./flight.ts";
+import { jobs } from "./jobs.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
 import { minutesOfOrders, orders } from "./orders.ts";
@@ -37,6 +38,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   scaling: suite(scaling, 0.7, 0.3),
   durable: suite(durable, 1, 0.4),
   files: suite(files, 2, 0.3),
+  jobs: suite(jobs, 1.4, 0.8),
   calls: suite(calls, 3.5, 0.9),
   load: suite(load, 3.5, 1),
   sql: suite(sql, 8, 2),

@@ -1,7 +1,7 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
 import { backupFrames } from "@khonsu/cluster";
-import { restoreValues, tablesToBackUp } from "@khonsu/cluster/internal";
+import { jobTablesLast, restoreValues, tablesToBackUp } from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { writeFile } from "@khonsu/files";
@@ -74,7 +74,10 @@ export async function restore(
   };
   try {
     await run.begin();
-    await restoreValues(readBackup(path, manifest, onEntry), {
+    const values = jobTablesLast((isFirstPass) =>
+      readBackup(path, manifest, isFirstPass ? onEntry : () => {}),
+    );
+    await restoreValues(values, {
       store,
       keysMax: PART_KEYS,
       howToWrite: (definition) =>

@@ -1,7 +1,8 @@
 /**
  * Serves HTTP requests from browsers, metric scrapers and curl, alongside the node's services. The routes are
  * `/status.json`, `/cluster.json`, `/metrics`, the node's pages, changes of members, and the app's functions.
- * The setting `pages` controls access to all but the last two.
+ * The setting `pages` controls access to all but the last two. What is below `/data/` shows stored data, so
+ * it needs a client's token even if the pages are public.
  */
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import type { ClusterReport } from "../../report/cluster-report.ts";
@@ -21,6 +22,13 @@ export const APP_PATH = "/app/";
 /** Names the user as whom an administrator calls a function. */
 export const ACTING_USER_HEADER = "khonsu-as";
 export const REPORT_PATHS = ["/status.json", "/cluster.json", "/metrics"] as const;
+const DATA_PREFIX = "/data/";
+export const DATA_PATHS = [
+  "/data/tables.json",
+  "/data/rows.json",
+  "/data/jobs.json",
+  "/data/log.json",
+] as const;
 type ReportPath = (typeof REPORT_PATHS)[number];
 
 export interface HttpRoutesOptions {
@@ -28,6 +36,8 @@ export interface HttpRoutesOptions {
   readonly report: () => Promise<ClusterReport>;
   readonly metrics: NodeMetrics;
   readonly pages: readonly HttpRoute[];
+  /** Serves `DATA_PATHS`. Default: nothing does. */
+  readonly data?: HttpRoute | undefined;
   readonly admin: HttpRoute;
   /** Default: the node has no app. */
   readonly app?: HttpRoute | undefined;
@@ -38,14 +48,14 @@ export interface HttpRoutesOptions {
 export function httpRoutes(
   options: HttpRoutesOptions,
 ): (request: NodeRequest, response: NodeResponse) => boolean {
-  const { access, admin, app, audience, pages } = options;
-  const routes = [ownRoute(options), ...pages];
+  const { access, admin, app, audience, data, pages } = options;
+  const routes = [ownRoute(options), ...(data === undefined ? [] : [data]), ...pages];
   return (request, response) => {
     const path = (request.url ?? "/").split("?", 1)[0]!;
     if (admin(path, request, response) || app?.(path, request, response)) return true;
     if (audience === "nobody" || (request.method !== "GET" && request.method !== "HEAD")) return false;
-    const refusal =
-      audience === "public" ? undefined : unauthenticated(request, access, { takesPassword: true });
+    const isOpen = audience === "public" && !path.startsWith(DATA_PREFIX);
+    const refusal = isOpen ? undefined : unauthenticated(request, access, { takesPassword: true });
     if (refusal === undefined) return routes.some((route) => route(path, request, response));
     response.setHeader("www-authenticate", PAGE_CHALLENGES);
     respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);
@@ -71,7 +81,7 @@ function ownRoute({ metrics, report, status }: HttpRoutesOptions): HttpRoute {
   };
 }
 
-function respond(response: NodeResponse, status: number, type: string, body: string): void {
+export function respond(response: NodeResponse, status: number, type: string, body: string): void {
   response.statusCode = status;
   response.setHeader("content-type", type);
   response.setHeader("cache-control", "no-store");

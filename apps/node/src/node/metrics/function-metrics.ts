@@ -13,6 +13,8 @@ export interface FunctionDigest {
   /** The calls that have ended with any other error. */
   readonly failures: number;
   readonly callsPerSecond: number;
+  /** How often subscriptions have run it. Earlier releases do not report it. */
+  readonly subscriptionRuns?: number;
   /** The calls of the last two minutes. */
   readonly latency: TrafficSlot["latency"];
 }
@@ -21,7 +23,7 @@ interface Tally {
   /** The calls since the last scrape, by result. */
   readonly results: Map<string, number>;
   readonly seconds: Durations;
-  readonly totals: { calls: number; appErrors: number; failures: number };
+  readonly totals: { calls: number; appErrors: number; failures: number; subscriptionRuns: number };
   readonly recent: RecentEvents;
 }
 
@@ -52,6 +54,10 @@ export class FunctionMetrics {
     else if (result !== "ok") totals.failures++;
   }
 
+  onSubscriptionRun(name: string): void {
+    (this.#tallies.get(name) ?? this.#add(name)).totals.subscriptionRuns++;
+  }
+
   digests(): FunctionDigest[] {
     return Array.from(this.#tallies, ([name, { recent, totals }]) => {
       const counts = new Counts();
@@ -70,7 +76,7 @@ export class FunctionMetrics {
 
   #add(name: string): Tally {
     const seconds = this.#seconds.add(name);
-    const totals = { calls: 0, appErrors: 0, failures: 0 };
+    const totals = { calls: 0, appErrors: 0, failures: 0, subscriptionRuns: 0 };
     const tally = { results: new Map(), seconds, totals, recent: new RecentEvents(systemRuntime.now) };
     this.#tallies.set(name, tally);
     return tally;

@@ -25,7 +25,7 @@ export interface HostCheckOptions {
 const PRIVATE_NAMES = ["*.localhost", "*.internal", "*.svc", "*.cluster.local"];
 const PEER_PATHS = "/khonsu.peer.v1.";
 /** The paths that need a token if tokens are configured, and the health service, which shows no data. */
-const GUARDED_PATHS = /^\/(khonsu\.client\.v1\.|arrow\.flight\.|grpc\.|admin\/)/;
+const GUARDED_PATHS = /^\/(khonsu\.client\.v1\.|arrow\.flight\.|grpc\.|admin\/|data\/)/;
 /** The log reports each rejection once in this interval, and no more than `LOGGED_MAX` different ones. */
 const LOG_MS = 60_000;
 const LOGGED_MAX = 16;

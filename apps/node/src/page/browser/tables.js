@@ -8,6 +8,7 @@
  */
 import { html } from "lit-html";
 import { bytes, count, duration, milliseconds, percent, rate } from "./format.js";
+import { dataLink } from "./links.js";
 
 /** @type {Readonly<Record<NodeReport["standing"], readonly [level: string, text: string]>>} */
 const NODE_STATES = {
@@ -137,7 +138,7 @@ export function storedTables({ tables = [] }) {
   ])(
     tables.map(
       (each) => html`<tr role="row">
-        <th role="rowheader" scope="row">${each.name}</th>
+        <th role="rowheader" scope="row"><a href=${dataLink("rows", { table: each.name })}>${each.name}</a></th>
         ${cell("Rows", count(each.rows), "number")}
         ${cell("Size", bytes(each.bytes), "number")}
         ${cell("Primary key", each.primaryKey.join(", ") || "–", "long")}
@@ -151,20 +152,21 @@ export function storedTables({ tables = [] }) {
 /** @param {ClusterReport} report */
 export function functionsTable({ functions = [] }) {
   if (functions.length === 0) return html`<p class="empty">No function has been called yet.</p>`;
-  const numbers = ["Calls", "Rate", "App errors", "Other errors", "p50", "p99"];
+  const numbers = ["Calls", "Rate", "App errors", "Other errors", "p50", "p99", "Subscription runs"];
   return table("functions", "Table of functions", [
     ["Name"],
     ...numbers.map((title) => /** @type {const} */ ([title, "number"])),
   ])(
     functions.map(
       (each) => html`<tr role="row">
-        <th role="rowheader" scope="row">${each.name || html`<span class="faint">unknown names</span>`}</th>
+        <th role="rowheader" scope="row">${each.name ? html`<a href=${dataLink("log", { function: each.name })}>${each.name}</a>` : html`<span class="faint">unknown names</span>`}</th>
         ${cell("Calls", count(each.calls), "number")}
         ${cell("Rate", `${rate(each.callsPerSecond)}/s`, "number")}
         ${cell("App errors", count(each.appErrors), "number")}
         ${cell("Other errors", count(each.failures), each.failures > 0 ? "number warn" : "number")}
         ${cell("p50", milliseconds(each.latencyMs?.p50), "number")}
         ${cell("p99", milliseconds(each.latencyMs?.p99), "number")}
+        ${cell("Subscription runs", count(each.subscriptionRuns ?? 0), "number")}
       </tr>`,
     ),
   );
@@ -175,10 +177,10 @@ export function functionsTable({ functions = [] }) {
  *
  * @param {string} name
  * @param {string} label
- * @param {readonly (readonly [title: string, kind?: string])[]} columns
+ * @param {readonly (readonly [title: unknown, kind?: string])[]} columns
  * @returns {(rows: unknown) => unknown}
  */
-function table(name, label, columns) {
+export function table(name, label, columns) {
   return (rows) => html`<div class="scroll" tabindex="0" role="region" aria-label=${label}>
     <table role="table" class=${name}>
       <thead role="rowgroup"><tr role="row">${columns.map(([title, kind = ""]) => html`<th role="columnheader" scope="col" class=${kind}>${title}</th>`)}</tr></thead>
@@ -192,7 +194,7 @@ function table(name, label, columns) {
  * @param {unknown} content
  * @param {string} [kind]
  */
-function cell(label, content, kind = "") {
+export function cell(label, content, kind = "") {
   return html`<td role="cell" class=${kind} data-label=${label}><div>${content}</div></td>`;
 }
 

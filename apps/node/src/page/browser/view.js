@@ -21,6 +21,7 @@ import { chart } from "./chart.js";
 import { nodeColors } from "./colors.js";
 import { conflicts } from "./conflicts.js";
 import { duration, milliseconds, rate } from "./format.js";
+import { navigation } from "./links.js";
 import { ring } from "./ring.js";
 import { badge, functionsTable, nodesTable, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
@@ -126,6 +127,7 @@ function header({ report, problem, isPaused }, { togglePause }) {
       <h1>${report.cluster}</h1>
       <p title=${`cluster id ${report.clusterId}`}>seen by node ${report.seenBy}${self === undefined ? "" : html` at ${self.address} · up ${duration(self.upMs ?? 0)}`}</p>
     </div>
+    ${navigation()}
     <div class="standing">
       <span class="pill ${LEVELS[level]}">${LABELS[level]}</span>
       <button type="button" class="pill ${live[0]}" aria-pressed=${isPaused ? "true" : "false"} @click=${togglePause} title=${isPaused ? "Resume" : "Pause"}>

@@ -15,6 +15,8 @@ export interface Profile {
   readonly hasIndexes?: boolean;
   /** Whether the nodes run an app, whose functions further clients call. */
   readonly hasCalls?: boolean;
+  /** Whether the nodes run the jobs of an app, which further clients add and cancel. */
+  readonly hasJobs?: boolean;
   /** Whether disks and heaps fill up. No operator restarts a node whose disk has run out of space. */
   readonly measuresRoom?: boolean;
   /** Whether every run loses the data of one node, and checks when nodes become ready. */
@@ -504,6 +506,16 @@ const TABLE = {
     about: "functions are called and resent, amid crashes, partitions and splits (AP-2, AP-7, AP-15)",
     hasCalls: true,
     faults: { ...DELAYS, crash: 6, partition: 6, target: 6 },
+    targetFaults: { transfer: 1, shift: 2 },
+    mayLose: false,
+    transactions: [20, 30],
+    faultsMs: [2000, 4000],
+  },
+  jobs: {
+    ...BROAD,
+    about: "jobs and actions run and are cancelled, amid crashes, partitions and splits (AP-38 to AP-44)",
+    hasJobs: true,
+    faults: { ...DELAYS, crash: 6, partition: 6, target: 8 },
     targetFaults: { transfer: 1, shift: 2 },
     mayLose: false,
     transactions: [20, 30],

@@ -20,6 +20,7 @@ import { checkRoom } from "./check-room.ts";
 import { Clients } from "./clients.ts";
 import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
+import { JobClients } from "./jobs/job-clients.ts";
 import { checkOutage } from "./outage.ts";
 import { type ClusterPart, type ClusterPlan, DURING_MIGRATIONS, planCluster } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
@@ -69,7 +70,7 @@ function describePart(part: ClusterPart): string {
 
 async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promise<RunResult> {
   const { setup } = plan;
-  const { hasCalls, hasOutage, inDoubtMs, manner, restores, retention, slowApplies, tickMs } =
+  const { hasCalls, hasJobs, hasOutage, inDoubtMs, manner, restores, retention, slowApplies, tickMs } =
     PROFILES[setup.profile];
   const cluster = await TestCluster.open({
     ...setup,
@@ -81,7 +82,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     slowApplies,
     measuresRoom: PROFILES[setup.profile].measuresRoom,
     // The outcomes of calls are then in the shard of their route.
-    ...((hasOutage || (hasCalls && setup.valueSeed % 2 === 0)) && { delimiter: "/" }),
+    ...((hasOutage || ((hasCalls || hasJobs) && setup.valueSeed % 2 === 0)) && { delimiter: "/" }),
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
@@ -117,6 +118,7 @@ class ClusterSimulation {
   readonly #tables: TableClients;
   readonly #indexes: IndexClients | undefined;
   readonly #calls: CallClients | undefined;
+  readonly #jobs: JobClients | undefined;
   readonly #injector: FaultInjector;
   readonly #starting = new Set<number>();
   /** The node that stays down at the end. */
@@ -136,6 +138,7 @@ class ClusterSimulation {
       cluster.buildStepMs = this.#prng.split("builds").pick([1, 10, 50]);
     }
     if (PROFILES[plan.setup.profile].hasCalls) this.#calls = new CallClients(cluster, plan.setup.valueSeed);
+    if (PROFILES[plan.setup.profile].hasJobs) this.#jobs = new JobClients(cluster, plan.setup.valueSeed);
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));
@@ -151,6 +154,7 @@ class ClusterSimulation {
     if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
     if (this.#indexes !== undefined) await runtime.settle(this.#indexes.load());
     if (this.#calls !== undefined) await runtime.settle(this.#calls.load());
+    if (this.#jobs !== undefined) await runtime.settle(this.#jobs.load());
     const { losesData, measuresRoom, targetFaults } = PROFILES[setup.profile];
     const readiness = losesData ? new ReadinessCheck(this.#cluster) : undefined;
     const startUs = runtime.scheduler.nowUs;
@@ -161,6 +165,7 @@ class ClusterSimulation {
       this.#tables.run(parts.filter((part) => part.kind === "tables")),
       this.#indexes?.run(setup.faultsUntilUs / 1_000),
       this.#calls?.run(setup.faultsUntilUs / 1_000),
+      this.#jobs?.run(setup.faultsUntilUs / 1_000),
     ]);
     working.catch(() => {}); // a rejection is handled where it is awaited below
     await this.#during(runtime.elapse(setup.faultsUntilUs / 1_000));
@@ -232,6 +237,7 @@ class ClusterSimulation {
       ...this.#tables.counts,
       ...this.#indexes?.counts,
       ...this.#calls?.counts,
+      ...this.#jobs?.counts,
       ...migrations,
       ...(this.#servingShards !== undefined && { "shards serving in outages": this.#servingShards }),
       ok: outcomes("ok"),
@@ -325,6 +331,7 @@ class ClusterSimulation {
     await this.#tables.check(through);
     this.#indexes?.check();
     await this.#calls?.check();
+    await this.#jobs?.check(through);
     if (setup.profile === "bank") {
       const isRead = await this.#cluster.runtime.settle(
         audit(this.#cluster.node(through).session(), 20, this.#clients.values),
