@@ -58,7 +58,7 @@ export class JobClients {
     const client = async () => {
       while (runtime.now() < end) {
         const order = this.#draw(prng.pick(SHOPS));
-        void this.#place(order);
+        void this.#send(order);
         // A cancellation at about the due time races with the run.
         if (prng.chance(0.3))
           runtime.schedule(order.afterMs + prng.exponential(15), () => void this.#call("cancel", order));
@@ -75,7 +75,7 @@ export class JobClients {
     const last = SHOPS.map(
       (shop): Order => Object.assign(this.#draw(shop), { target: "work", style: "plain" }),
     );
-    await runtime.settle(Promise.all(last.map((order) => this.#place(order))));
+    await runtime.settle(Promise.all(last.map((order) => this.#send(order))));
     const counts = await runtime.settle(this.#untilEnded(through, LAST_ORDERS_MS));
     this.#isChecked = true;
     for (const order of this.#orders) {
@@ -132,7 +132,7 @@ export class JobClients {
     return order;
   }
 
-  async #place(order: Order): Promise<void> {
+  async #send(order: Order): Promise<void> {
     if (await this.#call("order", order)) this.#acknowledged.add(order);
   }
 
