@@ -111,6 +111,25 @@ test("a checkpoint becomes current even if the next one became due while it was 
   expect(new Set(checkpoints).size).toBeGreaterThan(2);
 });
 
+test.each([
+  [2 ** 20, 0],
+  [2 ** 23, 1],
+])("after commands that rebuild %i bytes, a closing driver writes %i checkpoints", async (rebuilt, count) => {
+  const disk = new MemoryDisk();
+  let [bytes, saved, replayed] = [0, 0, 0];
+  const machine = { savedBytes: () => 2 ** 25, rebuiltBytes: () => bytes };
+  const save = () => [Buffer.from(String(++saved))];
+  const driver = await openAlone(disk.open(), clockOfTurns(), { ...machine, save });
+  await driver.propose({ client: 1, sequence: 1, command: Buffer.from("x") });
+  bytes = rebuilt;
+  await driver.checkpointBeforeClose();
+  await driver.close();
+  const again = await openAlone(disk.open(), clockOfTurns(), { apply: () => replayed++ });
+  await again.readBarrier().catch(() => again.propose({ client: 1, sequence: 1, command: Buffer.from("x") }));
+  await again.close();
+  expect([saved, replayed]).toEqual([count, 1 - count]);
+});
+
 test("a checkpoint as large as the log is postponed until the state shrinks, even without a new entry", async () => {
   const clock = clockOfTurns();
   const command = new Uint8Array(2 ** 18);

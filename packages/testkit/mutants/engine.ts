@@ -35,7 +35,7 @@ const mutants: readonly Mutant[] = [
     trial: LATE_CHANGES,
     description: "A revision is read through an undo log that no longer reaches it.",
     file: source("engine/revision.ts"),
-    search: "isCurrent || this.#stamp < this.#chain.start",
+    search: "isCurrent || !this.#isLogged()",
     replace: "isCurrent",
   },
   {

@@ -58,6 +58,8 @@ async function build(program: string, target: string, record: string): Promise<B
     sourcesContent: false,
     write: false,
   });
+  // Its process would keep hundreds of megabytes for as long as a node runs.
+  await esbuild.stop();
   const sources = Object.keys(metafile.inputs).filter((file) => /^(apps|packages|tools)\//.test(file));
   const outputs = Object.entries(metafile.outputs);
   const [main] = outputs.find(

@@ -303,7 +303,8 @@ export class KhonsuNode implements RunningNode {
       if (groups.length > 0)
         log.info({ groups }, "still the leader here: the remaining nodes will elect a new one");
     }
-    await this.#server?.stop(force ? 0 : halfMs);
+    const checkpoints = force ? undefined : this.#groups.checkpointBeforeClose?.();
+    await Promise.all([this.#server?.stop(force ? 0 : halfMs), checkpoints && atMost(halfMs, checkpoints)]);
     await this.#closers.close();
     log.info("stopped");
   }

@@ -7,6 +7,7 @@
  * as a part of the heap, which is marked in the background once it has grown by a share of its size.
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { youngBytes } from "./heap.ts";
 import { memoryLimit } from "./memory-limit.ts";
 import type { MemoryUse } from "./resource-guard.ts";
 
@@ -14,6 +15,9 @@ import type { MemoryUse } from "./resource-guard.ts";
 const V8_VERSION = "13.6.";
 const LOOK_MS = 1000;
 const PERCENT = { least: 5, most: 200 };
+const GROWTH_BYTES_MIN = 96 * 2 ** 20;
+/** A heap of this size is marked in some tens of milliseconds. */
+const CHEAP_HEAP_BYTES = 128 * 2 ** 20;
 /** After 2 GiB of new buffers V8 stops the process for a full collection. */
 const GROWTH_BYTES_MAX = 2 ** 30;
 /**
@@ -40,15 +44,22 @@ export function setV8Flags(): void {
   setFlagsFromString(`--semi-space-growth-factor=${YOUNG_GROWTH_FACTOR}`);
   const limitBytes = memoryLimit();
   const adjust = () => {
-    const { total_heap_size: heap, external_memory: buffers } = getHeapStatistics();
-    setFlagsFromString(`--heap-growing-percent=${growthPercent({ usedBytes: heap + buffers, limitBytes })}`);
+    const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
+    const heapBytes = heap - youngBytes();
+    const percent = growthPercent({ usedBytes: heapBytes + buffers, limitBytes }, heapBytes);
+    setFlagsFromString(`--heap-growing-percent=${percent}`);
   };
   adjust();
   setInterval(adjust, LOOK_MS).unref();
 }
 
-/** How much memory may grow until the next collection. Garbage takes at most a third of the free memory. */
-export function growthPercent({ usedBytes, limitBytes }: MemoryUse): number {
-  const bytes = Math.min(GROWTH_BYTES_MAX, (limitBytes - usedBytes) / 3);
+/**
+ * How much memory may grow until the next collection. Its cost depends on the objects in the heap and not on
+ * the buffers, so a node that holds mostly rows collects sooner. The allocator does not return the memory of
+ * freed buffers to the system. Garbage takes at most a third of the free memory.
+ */
+export function growthPercent({ usedBytes, limitBytes }: MemoryUse, heapBytes: number): number {
+  const wanted = Math.max(GROWTH_BYTES_MIN, 2 * (heapBytes - CHEAP_HEAP_BYTES));
+  const bytes = Math.min(wanted, GROWTH_BYTES_MAX, (limitBytes - usedBytes) / 3);
   return Math.max(PERCENT.least, Math.min(PERCENT.most, Math.floor((100 * bytes) / usedBytes)));
 }

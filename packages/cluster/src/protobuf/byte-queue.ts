@@ -21,7 +21,15 @@ export class ByteQueue {
     if (length > this.#length) return undefined;
     if (length === 0) return new Uint8Array();
     const first = this.#some(length);
-    if (first.length === length) return first;
+    return first.length === length ? first : this.#joined(first, length);
+  }
+
+  /** Like `take`, but the result keeps no part in memory. There must be enough bytes. */
+  takeCopy(length: number): Uint8Array {
+    return length === 0 ? new Uint8Array() : this.#joined(this.#some(length), length);
+  }
+
+  #joined(first: Uint8Array, length: number): Uint8Array {
     const bytes = new Uint8Array(length);
     bytes.set(first);
     for (let at = first.length; at < length; ) {

@@ -2,7 +2,7 @@
  * An undeclared table gets the index of its key when a row is first read or changed, and the tree of that
  * index at the first range read. A restore also leaves a table that was replaced without its indexes. For a
  * large table the replica builds them in slices beforehand, once for all requests that wait (TB-16). It
- * changes no state.
+ * unpacks the undo records for an old snapshot likewise. It changes no state.
  */
 import { isKhonsuError, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
@@ -17,9 +17,10 @@ import {
   tableBy,
 } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
+import { NO_ITEMS } from "../protobuf/codec.ts";
 import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
-import type { KeyOperation, MergeStep, RowsRead, Write } from "../shard/transaction.ts";
+import type { KeyOperation, MergeStep, RowsRead, ShardTransaction, Write } from "../shard/transaction.ts";
 import { indexingKeys } from "../shard/values/decode-chunks.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
@@ -32,6 +33,9 @@ export class KeyIndexes {
   readonly #builds = new WeakMap<ShardValue, Map<string, Promise<void> | undefined>>();
   /** The trees that are being built, by table. A commit meanwhile would make them start again in one step. */
   readonly #sorting = new Map<string, Promise<void>>();
+
+  /** By table. */
+  readonly #unpacking = new Map<string, Promise<void>>();
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -47,8 +51,40 @@ export class KeyIndexes {
     for (const read of reads) {
       const value = versions.at(read.key, at)?.value;
       if (isLarge(value)) waiting = both(waiting, this.#forRead(value, read));
+      waiting = both(waiting, this.#forUndo(read.key, value));
     }
     return waiting;
+  }
+
+  /** Resolves once the undo logs of a transaction's tables reach back to its snapshot (TX-68). */
+  forSnapshot(
+    { rows, snapshot, writes }: ShardTransaction,
+    versions: Versions,
+  ): Promise<unknown> | undefined {
+    if (snapshot >= versions.lastInstalled || snapshot < versions.gcThreshold) return undefined;
+    let waiting: Promise<unknown> | undefined;
+    let last: string | undefined;
+    for (const { key } of rows ?? NO_ITEMS) {
+      if (key !== last) waiting = both(waiting, this.#forUndo(key, versions.valueFrom(key, snapshot)));
+      last = key;
+    }
+    for (const { key, operation } of writes) {
+      if (operation.kind === "rows" && operation.steps.some(({ baseline }) => baseline !== undefined))
+        waiting = both(waiting, this.#forUndo(key, versions.valueFrom(key, snapshot)));
+    }
+    return waiting;
+  }
+
+  #forUndo(key: string, value: ShardValue | undefined): Promise<void> | undefined {
+    const revision = value?.table?.revision;
+    if (revision?.isPacked !== true) return undefined;
+    // One request after another, because the later ones mostly find their records unpacked.
+    const unpack = () => inSlices(this.#runtime, revision.unpacking()).catch(() => {});
+    const all: Promise<void> = (this.#unpacking.get(key)?.then(unpack) ?? unpack()).then(() => {
+      if (this.#unpacking.get(key) === all) this.#unpacking.delete(key);
+    });
+    this.#unpacking.set(key, all);
+    return all;
   }
 
   /** Like `forReads`. */

@@ -5,7 +5,7 @@
 
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import type { Steps } from "@khonsu/core/tables";
+import { RowList, type Steps } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { LogApplication } from "../ports/consensus.ts";
@@ -16,7 +16,7 @@ import { VALUE_FILES_VERSION } from "../shard/feature-versions.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
-import { changesDefinition } from "../shard/transaction.ts";
+import { changesDefinition, type Write } from "../shard/transaction.ts";
 import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
@@ -34,6 +34,8 @@ import { SharedCommits } from "./shared-commits.ts";
 const FRAME_BYTES = 64 * 1024;
 /** The approximate size of the record of a key or an outcome in a checkpoint. */
 const RECORD_BYTES = 32;
+/** A checkpoint of so many bytes takes as long to write and to load as the replay of one changed row. */
+const CHANGED_ROW_BYTES = 96;
 
 /** @internal */
 export interface AppliedEntry extends Applied {
@@ -150,15 +152,18 @@ export class ShardLog implements LogApplication {
     this.#next = this.earlyResults!.commandOf(command) ?? decoded;
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
-    const writes = "request" in this.#next ? this.#next.request.writes : undefined;
+    const request = "request" in this.#next ? this.#next.request : undefined;
+    const writes = request?.writes;
+    const { versions } = this.#machine;
     const indexed =
       this.#next.kind === "take"
         ? this.#indexingArrived
-        : writes && this.keyIndexes!.forWrites(writes, this.#machine.versions);
-    if (steps === undefined && indexed === undefined) return undefined;
+        : writes && this.keyIndexes!.forWrites(writes, versions);
+    const unpacked = request && this.keyIndexes!.forSnapshot(request, versions);
+    if (steps === undefined && indexed === undefined && unpacked === undefined) return undefined;
     this.#isPreparing = true;
     this.#preparations++;
-    return this.#prepareAfter([indexed, steps && writes && this.builds!.offerTo(writes)], steps);
+    return this.#prepareAfter([indexed, unpacked, steps && writes && this.builds!.offerTo(writes)], steps);
   }
 
   async #prepareAfter(
@@ -192,8 +197,7 @@ export class ShardLog implements LogApplication {
     // Afterwards the commits of the source shard are among them, and a higher GC threshold hides some.
     const ownCommits = decoded.kind === "take" ? versions.recentCommits() : undefined;
     const request = decoded.kind === "commit" || decoded.kind === "prepare" ? decoded.request : undefined;
-    for (const write of request?.writes ?? NO_ITEMS)
-      if (changesDefinition(write)) this.#rebuiltBytes += versions.newest(write.key)?.value?.byteLength ?? 0;
+    for (const write of request?.writes ?? NO_ITEMS) this.#rebuiltBytes += rebuiltBytesOf(write, versions);
     const decided = decoded.kind === "decide" ? this.#machine.preparedAs(decoded.id) : undefined;
     const applied = this.#machine.apply(decoded);
     const mark = request && this.#history.noteCertification(this.#machine.clock);
@@ -323,6 +327,19 @@ export class ShardLog implements LogApplication {
     this.#onTimestamp(Math.max(clock, idFloor) as CommitTimestamp);
     for (const listener of this.#listeners) listener(installs);
   }
+}
+
+function rebuiltBytesOf(write: Write, versions: Versions): number {
+  if (changesDefinition(write)) return versions.newest(write.key)?.value?.byteLength ?? 0;
+  let rows = 0;
+  if (write.operation.kind === "rows")
+    for (const { put, deleted } of write.operation.steps) rows += rowCountOf(put) + rowCountOf(deleted);
+  return CHANGED_ROW_BYTES * rows;
+}
+
+/** A batch of rows has enough bytes of its own. */
+function rowCountOf(list: Uint8Array | undefined): number {
+  return list !== undefined && RowList.isRecord(list) ? RowList.rowCountOf(list) : 0;
 }
 
 /** Builds the state of a shard from the chunks of a checkpoint as they arrive. */

@@ -21,7 +21,7 @@ import {
 } from "../../test/table-log.ts";
 import { toPieces } from "../migration/pieces.ts";
 import { KeyMap } from "../placement/key-map.ts";
-import { LATEST_VERSION } from "../shard/feature-versions.ts";
+import { LATEST_VERSION, SAVED_TABLES_VERSION } from "../shard/feature-versions.ts";
 import { readAt } from "../shard/read.ts";
 import { summaryOf } from "../shard/tables/table-summary.ts";
 import type { KeyOperation, RowsRead } from "../shard/transaction.ts";
@@ -459,7 +459,7 @@ test("large new rows are not kept in the undo log, which is in the heap", () => 
 });
 
 test.each([0, 5])("decoding in steps skips what a read has decoded, up to %i versions before", (behind) => {
-  const log = new TableLog(LATEST_VERSION);
+  const log = new TableLog(SAVED_TABLES_VERSION - 1);
   log.commit(put(seats(0, 1000)));
   for (const id of range(0, 200)) log.commit(change(seats(id, 1, () => -1)));
   let version = restored(log.machine).versions.newest("table")!;

@@ -75,5 +75,8 @@ export const EARLIER_COMMITS_VERSION = 8;
 /** The feature version from which a change record may lack the cells that stay as they are (TX-66). */
 export const PARTIAL_RECORDS_VERSION = EARLIER_COMMITS_VERSION;
 
+/** The feature version from which a checkpoint may store the newest rows of a table (TX-69). */
+export const SAVED_TABLES_VERSION = EARLIER_COMMITS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = EARLIER_COMMITS_VERSION;

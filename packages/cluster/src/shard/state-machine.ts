@@ -118,6 +118,8 @@ export interface ShardCheckpoint {
 /** A checkpoint whose entries are consumed one by one. @internal */
 export interface ShardCapture extends Omit<ShardCheckpoint, "entries"> {
   readonly entries: Iterable<CheckpointEntry>;
+  /** The last value among the entries of a key that no late decision can change. Undefined: not known. */
+  readonly settledValueOf?: ((key: string) => ShardValue | undefined) | undefined;
 }
 
 export interface ResolvedConflicts {
@@ -391,7 +393,7 @@ export class ShardStateMachine {
   }
 
   checkpoint(): ShardCheckpoint {
-    const capture = this.capture();
+    const { settledValueOf: _, ...capture } = this.capture();
     return { ...capture, entries: [...capture.entries] };
   }
 
@@ -407,7 +409,7 @@ export class ShardStateMachine {
       else if (keys.length > 0) resolved.push({ id, keys });
     }
     resolved.sort((a, b) => compareTransactionIds(a.id, b.id));
-    const { shard, clock, versions } = this;
+    const { shard, clock, versions, watermark } = this;
     const { state } = this.migration;
     const migration = state === SETTLED ? undefined : state;
     const table = this.#table.snapshot();
@@ -425,6 +427,8 @@ export class ShardStateMachine {
       fragments,
       uploads: pieces.length === 0 ? undefined : pieces,
       entries: versions.capture(),
+      // A migration delivers further versions below the watermark.
+      settledValueOf: state.incoming === undefined ? (key) => versions.valueUpTo(key, watermark) : undefined,
     };
   }
 

@@ -5,7 +5,7 @@
  */
 import type { CommitTimestamp, Version } from "@khonsu/core/isolation";
 import type { ShardValue } from "./values/shard-value.ts";
-import { firstTimestampOf, hasEarlierCommits } from "./values/table-version.ts";
+import { earlierCommitsOf, firstTimestampOf } from "./values/table-version.ts";
 
 export class Superseded {
   #versions: (Version<ShardValue> | undefined)[] = [];
@@ -41,12 +41,16 @@ export class Superseded {
   /** Sorts versions that were added in key order. */
   sort(): void {
     const versions = this.#versions.slice(this.#next) as Version<ShardValue>[];
-    versions.sort((a, b) => supersededAt(a) - supersededAt(b));
-    this.#versions = [];
-    this.#sizes = [];
+    const sizes = this.#sizes.slice(this.#next);
+    let commit = 0;
+    const times = versions.map((version, i) => {
+      commit = version === versions[i - 1] ? commit + 1 : 0;
+      return supersededAt(version, commit);
+    });
+    const order = [...times.keys()].sort((a, b) => times[a]! - times[b]!);
+    this.#versions = order.map((at) => versions[at]);
+    this.#sizes = order.map((at) => sizes[at]!);
     this.#next = 0;
-    this.#byteLength = 0;
-    for (const version of versions) this.add(version);
   }
 
   /** Whether no read at or above `gcThreshold` needs the first version. */
@@ -80,9 +84,11 @@ function bytesUntil(value: ShardValue | undefined, next: ShardValue | undefined)
 
 /**
  * The timestamp from which no read needs the version: when it was overwritten, or its own timestamp if it is
- * a deletion. Of several commits, that is the first.
+ * a deletion.
+ *
+ * @param commit which one, if it has several that are not purged
  */
-function supersededAt(version: Version<ShardValue>): number {
-  if (hasEarlierCommits(version)) return firstTimestampOf(version, 1);
+function supersededAt(version: Version<ShardValue>, commit = 0): number {
+  if (commit < earlierCommitsOf(version)) return firstTimestampOf(version, commit + 1);
   return version.overwrittenAt === 0 ? version.timestamp : version.overwrittenAt;
 }

@@ -36,6 +36,8 @@ export interface RestoredVersion {
   readonly key: string;
   readonly timestamp: CommitTimestamp;
   readonly value: ShardValue | undefined;
+  /** Whether its rows were loaded with the undo records of their table (TX-69). @internal */
+  readonly isSettled?: true;
 }
 
 const EVERYTHING: KeyRange = { low: "", high: undefined, isHighIncluded: false };
@@ -343,8 +345,9 @@ export class Versions {
    */
   install(key: string, timestamp: CommitTimestamp, value: ShardValue | undefined, isFinal = false): void {
     const mayAdvance = isFinal && this.freesChunks && this.#captures.size === 0 && value?.isByRow === true;
-    const version =
-      (mayAdvance ? this.#advance(key, timestamp, value) : undefined) ?? this.#install(key, timestamp, value);
+    const advanced = mayAdvance ? this.#advance(key, timestamp, value) : undefined;
+    const version = advanced ?? this.#install(key, timestamp, value);
+    if (isFinal && advanced === undefined) value?.table?.revision.settle();
     this.#recent.add(version);
     for (const capture of this.#captures) capture.installed(version);
   }
@@ -362,8 +365,23 @@ export class Versions {
   }
 
   /** Installs a version from a checkpoint. Versions arrive in key order. */
-  restore({ key, timestamp, value }: RestoredVersion): void {
-    this.#arrived(this.#install(key, timestamp, value));
+  restore({ key, timestamp, value, isSettled }: RestoredVersion): void {
+    const advanced = isSettled && this.#advance(key, timestamp, value!);
+    this.#arrived(advanced ?? this.#install(key, timestamp, value));
+  }
+
+  /** The value of the last version that has no commit after `timestamp`. It makes no view. */
+  valueUpTo(key: string, timestamp: CommitTimestamp): ShardValue | undefined {
+    let version = this.newest(key);
+    while (version !== undefined && version.timestamp > timestamp) version = version.older;
+    return version?.value;
+  }
+
+  /** The value of the first version that has a commit at or after `timestamp`, or else the newest. */
+  valueFrom(key: string, timestamp: CommitTimestamp): ShardValue | undefined {
+    let version = this.newest(key);
+    while (version?.older !== undefined && version.older.timestamp >= timestamp) version = version.older;
+    return version?.value;
   }
 
   /**

@@ -8,7 +8,12 @@ import { formatTransactionId } from "@khonsu/2pc";
 import { encode } from "../protobuf/fields.ts";
 import { toFrames } from "../protobuf/frames.ts";
 import { WireWriter } from "../protobuf/wire-writer.ts";
-import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "../shard/feature-versions.ts";
+import {
+  HELD_ROWS_VERSION,
+  LATEST_VERSION,
+  MERGE_VERSION,
+  SAVED_TABLES_VERSION,
+} from "../shard/feature-versions.ts";
 import type {
   CheckpointEntry,
   ResolvedConflicts,
@@ -17,6 +22,7 @@ import type {
 } from "../shard/state-machine.ts";
 import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
 import { CheckpointRecord, OutcomeEntry } from "./gen/checkpoint.ts";
+import { type SavedPlace, TableSaver } from "./saved-tables.ts";
 
 /** The format is the feature version of the shard. */
 export const FORMAT = LATEST_VERSION;
@@ -109,22 +115,35 @@ function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
   const hasSizes = (featureVersion ?? MERGE_VERSION) >= HELD_ROWS_VERSION;
   let versions = 0;
   let older: CheckpointEntry | undefined;
+  const { settledValueOf } = checkpoint;
+  const savesTables = settledValueOf !== undefined && (featureVersion ?? 0) >= SAVED_TABLES_VERSION;
+  const tables = savesTables ? new TableSaver(settledValueOf, gcFloor) : undefined;
   for (const { key, timestamp, value } of entries) {
     // TX-39: a late decision may replace the value of the version while its chunks are consumed.
     const size = hasSizes && value?.isTable === true ? value.byteLength : undefined;
-    const entry = { key, timestamp, value, size };
-    for (const chunk of writeVersion(writer, entry, older)) {
-      // A large chunk is emitted directly, without a copy.
-      if (writer.length + chunk.length > PIECE_BYTES) yield* piece(writer);
-      if (chunk.length > PIECE_BYTES) yield chunk;
-      else writer.raw(chunk);
+    if (value?.isTable === true) {
+      for (const [record, bytes] of tables?.before({ key, timestamp, value }, older?.key !== key) ?? []) {
+        writeRecord(writer, record);
+        if (bytes !== undefined) yield* following(writer, [bytes]);
+      }
     }
+    const entry = { key, timestamp, value, size, saved: tables?.placeOf(key, value) };
+    yield* following(writer, writeVersion(writer, entry, older));
     older = entry;
     versions++;
     if (writer.length >= PIECE_BYTES) yield* piece(writer);
   }
   writeRecord(writer, { kind: "end", outcomes, versions, pieces: uploads.length });
   yield* piece(writer);
+}
+
+/** The bytes after a record. A large chunk is emitted directly, without a copy. */
+function* following(writer: WireWriter, chunks: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {
+  for (const chunk of chunks) {
+    if (writer.length + chunk.length > PIECE_BYTES) yield* piece(writer);
+    if (chunk.length > PIECE_BYTES) yield chunk;
+    else writer.raw(chunk);
+  }
 }
 
 function* piece(writer: WireWriter): Generator<Uint8Array, undefined> {
@@ -139,7 +158,10 @@ function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
   writer.endPrefixed(start);
 }
 
-type SizedEntry = CheckpointEntry & { readonly size: number | undefined };
+type SizedEntry = CheckpointEntry & {
+  readonly size: number | undefined;
+  readonly saved: SavedPlace | undefined;
+};
 
 /** @returns the chunks that follow the record */
 function writeVersion(
@@ -152,6 +174,7 @@ function writeVersion(
     writeRecord(writer, { kind: "version", key, timestamp, value: { kind: "tombstone" } });
     return [];
   }
+  if (entry.saved?.replaced !== undefined) return announce(writer, entry, [], false);
   const base = older?.key === key ? older.value : undefined;
   const added = base === undefined ? undefined : value.chunksAfter(base);
   if (added === undefined && value.hasHeldRows) return announceEach(writer, entry, value.eachChunk());
@@ -173,7 +196,7 @@ function* announceEach(
 
 function announce(
   writer: WireWriter,
-  { key, size, timestamp }: SizedEntry,
+  { key, saved, size, timestamp }: SizedEntry,
   chunks: readonly Uint8Array[],
   extendsOlder: boolean,
 ): readonly Uint8Array[] {
@@ -182,7 +205,7 @@ function announce(
     kind: "version",
     key,
     timestamp,
-    value: { kind: "chunks", extendsOlder, lengths, size },
+    value: { kind: "chunks", extendsOlder, lengths, size, ...saved },
   });
   return chunks;
 }

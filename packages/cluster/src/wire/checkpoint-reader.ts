@@ -15,8 +15,11 @@ import {
   type CheckpointHeader,
   CheckpointRecord,
   type OutcomeEntry,
+  type SavedRows,
+  type SavedUndo,
   type VersionEntry,
 } from "./gen/checkpoint.ts";
+import { TableLoader } from "./saved-tables.ts";
 
 export type TableEntry = Entry<ShardTransaction, Commitment, Refusal>;
 
@@ -37,13 +40,14 @@ export class CheckpointReader {
   readonly #outcomes: TableEntry[] = [];
   readonly #resolved: ResolvedConflicts[] = [];
   readonly #pieces: UploadPiece[] = [];
+  readonly #tables = new TableLoader();
   #header: CheckpointHeader | undefined;
   #versions = 0;
   #last: CheckpointEntry | undefined;
   /** The length of the next record, once it has arrived. */
   #length: number | undefined;
-  /** A version that waits for the bytes of its value. */
-  #waiting: ValueRecord | undefined;
+  /** A record that waits for the bytes which follow it. */
+  #waiting: ValueRecord | SavedRows | SavedUndo | undefined;
   #isComplete = false;
 
   /** @param format the highest format that is accepted */
@@ -91,7 +95,9 @@ export class CheckpointReader {
 
   /** Reads the next record or value. @returns false if it is incomplete */
   #next(): boolean {
-    if (this.#waiting !== undefined) return this.#takeValue(this.#waiting);
+    const waiting = this.#waiting;
+    if (waiting !== undefined)
+      return waiting.kind === "version" ? this.#takeValue(waiting) : this.#takePart(waiting);
     if (this.#length === undefined) {
       const prefix = this.#bytes.take(4);
       if (prefix === undefined) return false;
@@ -120,6 +126,13 @@ export class CheckpointReader {
         break;
       case "version":
         this.#takeVersion(record);
+        break;
+      case "rows":
+      case "undo":
+        this.#waiting = record;
+        break;
+      case "table":
+        this.#tables.end(record);
         break;
       case "end":
         this.#hand(undefined);
@@ -162,22 +175,31 @@ export class CheckpointReader {
     else this.#waiting = { kind: "version", key, timestamp, value };
   }
 
+  #takePart(record: SavedRows | SavedUndo): boolean {
+    if (this.#bytes.length < record.length) return false;
+    this.#waiting = undefined;
+    this.#tables.add(record, this.#bytes.takeCopy(record.length));
+    return true;
+  }
+
   #takeValue({ key, timestamp, value }: ValueRecord): boolean {
-    const bytes = this.#bytes.take(value.lengths.reduce((sum, length) => sum + length, 0));
-    if (bytes === undefined) return false;
+    if (this.#bytes.length < value.lengths.reduce((sum, length) => sum + length, 0)) return false;
     this.#waiting = undefined;
     const base = value.extendsOlder && this.#last?.key === key ? this.#last.value : undefined;
     if (value.extendsOlder && base === undefined) throw corrupt("a value extends nothing");
-    let at = 0;
-    const chunks = value.lengths.map((length) => {
-      at += length;
-      // Copied, so that a value does not retain the whole chunk in which it arrived.
-      return new Uint8Array(bytes.subarray(at - length, at));
-    });
-    if (base !== undefined && this.#last!.timestamp === timestamp)
-      this.#last = { key, timestamp, value: base.continuedBy(chunks) };
-    else this.#hand({ key, timestamp, value: ShardValue.ofChunks(chunks, base) });
-    if (value.size !== undefined) this.#last!.value!.restoreSize(value.size);
+    const chunks = value.lengths.map((length) => this.#bytes.takeCopy(length));
+    const { changes, replaced, size } = value;
+    const rows = changes === undefined ? undefined : this.#tables.rowsAfter(changes, size!);
+    const isContinued = base !== undefined && this.#last!.timestamp === timestamp;
+    let restored: ShardValue;
+    if (replaced !== undefined && rows !== undefined)
+      restored = ShardValue.holding({ ...replaced, rows }, replaced.count);
+    else restored = isContinued ? base.continuedBy(chunks) : ShardValue.ofChunks(chunks, base);
+    if (size !== undefined) restored.restoreSize(size);
+    if (rows !== undefined) restored.restoreRows(rows);
+    const entry: CheckpointEntry = { key, timestamp, value: restored, ...(rows && { isSettled: true }) };
+    if (isContinued) this.#last = entry;
+    else this.#hand(entry);
     return true;
   }
 

@@ -9,7 +9,8 @@
  *
  * Each revision also leads to the later ones and their undo records, so it stays readable after the log has
  * expired, and the garbage collector frees what no revision needs. A shard keeps only a few revisions, and
- * makes those in between from their undo records when it reads them.
+ * makes those in between from their undo records when it reads them. It also packs all but the newest
+ * records, which return to the log if an old revision is read.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
@@ -17,78 +18,27 @@ import { finish, type Steps } from "../table/steps.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
 import { firstFailing } from "./indexes/entry-list.ts";
+import { Chain } from "./revision-chain.ts";
 import { TableWrite } from "./row-buffer.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
 import type { TableReader } from "./table-reader.ts";
-import { ChainWeight } from "./undo/chain-weight.ts";
-import { RecordPacker } from "./undo/packed-records.ts";
-import type { LogOwner } from "./undo/undo-log.ts";
-import type { UndoRecord } from "./undo/undo-record.ts";
+import { PackedUndo, piecesOf, type UndoPiece } from "./undo/packed-undo.ts";
+import { UndoLog } from "./undo/undo-log.ts";
+import { UndoRecord } from "./undo/undo-record.ts";
 
 const NO_RECORDS: readonly UndoRecord[] = [];
+/** Fewer records take less memory than a buffer. */
+const PACKED_RECORDS_MIN = 3;
+/** Packing more would be a noticeable pause. */
+const PACKED_PIECES_MAX = 8;
+const RECORDS_PER_STEP = 4096;
 
-/** A table, and what its revisions share. */
-class Chain implements LogOwner {
-  readonly table: Table;
-  /** The stamp of the revision whose rows the table has. */
-  head = 0;
-  /** The undo log has all records after this stamp. */
-  start = 0;
-  /** The records of one commit. Only the revisions before that commit lead to the array. */
-  #marker: WeakRef<readonly UndoRecord[]> | undefined = undefined;
-  #markedAt = 0;
-  /** The weight of the changes since the marker. */
-  readonly #weight = new ChainWeight();
-  readonly #packer = new RecordPacker();
-
-  constructor(table: Table) {
-    this.table = table;
-  }
-
-  apply(record: ChangeRecord): readonly UndoRecord[] {
-    const { table } = this;
-    table.apply(record, ++this.head, 0, this)?.release(Number.POSITIVE_INFINITY);
-    const records = table.log.recordsAfter(this.head - 1);
-    if (this.#marker === undefined) [this.#marker, this.#markedAt] = [new WeakRef(records), this.head];
-    this.#weight.add(records.length, record.size);
-    return records;
-  }
-
-  expireLater(): void {}
-
-  /** Any revision may be read, so no records are merged. */
-  openSnapshots(): undefined {}
-
-  compact(record: UndoRecord): UndoRecord {
-    dropUnchangedCells(record);
-    return this.#packer.add(record);
-  }
-
-  /** Called when the records after a stamp have moved to another array. */
-  moved(records: readonly UndoRecord[], after: number): void {
-    if (this.#marker !== undefined && this.#markedAt > after) this.#marker = new WeakRef(records);
-  }
-
-  expire(stamp: number): void {
-    if (stamp <= this.start) return;
-    this.start = stamp;
-    this.table.log.expire(stamp);
-    this.#packer.expire(stamp);
-  }
-
-  /**
-   * Whether an old revision may be keeping more changes in memory than the table has rows (RW-16). The answer
-   * depends on the garbage collector, and decides only whether the table is copied.
-   */
-  isHeldBack(): boolean {
-    if (!this.#weight.exceeds(this.table.rows)) return false;
-    if (this.#marker!.deref() !== undefined) return true;
-    this.expire(this.#markedAt);
-    this.#marker = undefined;
-    this.#weight.reset();
-    return false;
-  }
+export interface UndoSince {
+  readonly changes: number;
+  /** An estimate. */
+  readonly changedRows: number;
+  readonly undo: Iterable<UndoPiece>;
 }
 
 type State = Pick<RowStore, "numRows" | "nextRowId" | "ordered">;
@@ -104,7 +54,7 @@ export class Revision {
   readonly numRows: number;
   readonly nextRowId: number;
   readonly ordered: OrderedValues | undefined;
-  #chain: Chain;
+  #chain: Chain<Revision>;
   /** The timestamp in the table's undo log. */
   #stamp: number;
   /** Set until the change from this revision has been applied. */
@@ -113,9 +63,9 @@ export class Revision {
   #change: ChangeRecord | readonly UndoRecord[] = NO_RECORDS;
   #next: Revision | undefined = undefined;
   /** The records of the changes up to `#next`. */
-  #undo: readonly UndoRecord[] = NO_RECORDS;
+  #undo: readonly UndoRecord[] | PackedUndo = NO_RECORDS;
 
-  private constructor(chain: Chain, stamp: number, { numRows, nextRowId, ordered }: State) {
+  private constructor(chain: Chain<Revision>, stamp: number, { numRows, nextRowId, ordered }: State) {
     this.numRows = numRows;
     this.nextRowId = nextRowId;
     this.ordered = ordered;
@@ -136,7 +86,7 @@ export class Revision {
   /** It is valid until another revision is used. @param isCurrent whether to do without the undo log */
   reader(isCurrent = false): TableReader {
     this.apply();
-    const read = isCurrent || this.#stamp < this.#chain.start ? this.#asHead() : this;
+    const read = isCurrent || !this.#isLogged() ? this.#asHead() : this;
     const hiddenRunsOf = (index: object) => read.#hiddenRunsOf(index);
     return { table: read.table, snapshot: read.#stamp, buffer: undefined, hiddenRunsOf };
   }
@@ -154,7 +104,8 @@ export class Revision {
   copyRows(): RowStore {
     this.apply();
     const rows = this.table.rows.copy();
-    for (const { rowId, before } of this.#laterRecords()) rows.restore(rowId, before);
+    for (const records of this.#laterRecords())
+      for (const { rowId, before } of records) rows.restore(rowId, before);
     rows.nextRowId = this.nextRowId;
     rows.ordered = this.ordered;
     return rows;
@@ -167,20 +118,25 @@ export class Revision {
 
   /** The undo records from an earlier revision to this one; undefined if the log lacks them. */
   recordsSince(earlier: Revision): readonly UndoRecord[] | undefined {
-    if (!this.#follows(earlier)) return undefined;
+    if (!this.#follows(earlier) || !earlier.#isLogged()) return undefined;
     return this.table.log.recordsAfter(earlier.#stamp).filter(({ stamp }) => stamp.timestamp <= this.#stamp);
   }
 
   /** Tests whether a row was written since an earlier revision. Undefined as for `recordsSince`. */
   writesSince(earlier: Revision): ((key: KeyValue) => boolean) | undefined {
-    return this.#follows(earlier) ? this.writesOfLast(this.#stamp - earlier.#stamp) : undefined;
+    if (!this.#follows(earlier)) return undefined;
+    const isWritten = this.#writesAfter(earlier.#stamp);
+    return earlier.isPacked ? (key) => earlier.#isLogged() && isWritten(key) : isWritten;
   }
 
-  /** Like `writesSince`, for the revision this many changes earlier. */
+  /** Like `writesSince`, for the revision this many changes earlier. Undefined also if that is packed. */
   writesOfLast(changes: number): ((key: KeyValue) => boolean) | undefined {
     this.apply();
     const since = this.#stamp - changes;
-    if (since < this.#chain.start) return undefined;
+    return since < this.#chain.start ? undefined : this.#writesAfter(since);
+  }
+
+  #writesAfter(since: number): (key: KeyValue) => boolean {
     const { log } = this.table;
     return (key) => (log.firstAfter(key, since)?.stamp.timestamp ?? this.#stamp + 1) <= this.#stamp;
   }
@@ -242,8 +198,9 @@ export class Revision {
   ): boolean {
     const [head, record] = [this.#parent, this.#change as ChangeRecord];
     if (head === undefined || head.#next !== undefined || !head.#follows(earlier)) return false;
-    if (!this.#commutesWithAllAfter(earlier)) return false;
     const chain = head.#chain;
+    const settled = Math.max(chain.start, chain.unpacked === undefined ? 0 : chain.unpacked.#stamp);
+    if (earlier.#stamp < settled || !this.#commutesWithAllAfter(earlier)) return false;
     const [added, growth] = [this.nextRowId - head.nextRowId, this.numRows - head.numRows];
     let records = chain.table.insertingAt(earlier.nextRowId, added, () => chain.apply(record));
     chain.table.log.backdate(earlier.#stamp, added, growth);
@@ -262,7 +219,7 @@ export class Revision {
       last = next;
       onReplaced(old, next, records);
       const later: Revision | undefined = old.#next;
-      records = old.#undo;
+      records = old.#undo as readonly UndoRecord[];
       old.#next = undefined;
       old.#undo = NO_RECORDS;
       if (later !== undefined) [later.#parent, later.#change, state] = [state, records, later];
@@ -276,27 +233,168 @@ export class Revision {
     return this.#follows(earlier) ? this.#stamp - earlier.#stamp : undefined;
   }
 
-  /** Frees the revisions between this one and a later one. No change may be applied before that any more. */
-  skipTo(later: Revision): void {
-    for (let next = this.#next!; next !== later; next = this.#next!) {
-      // `applyAfter` may have given the records of one change to another revision too.
-      const records = next.#stamp === this.#stamp + 1 ? [...this.#undo] : (this.#undo as UndoRecord[]);
-      for (const record of next.#undo) records.push(record);
-      this.#undo = records;
-      this.#next = next.#next;
-    }
-    this.#chain.moved(this.#undo, this.#stamp);
+  /** The number of undo records up to the next revision that is kept. */
+  get recordCount(): number {
+    return this.#undo.length;
   }
 
-  /** A revision that `skipTo` has freed, this many changes later. */
+  /** Frees the revisions between this one and a later one. No change may be applied before that any more. */
+  skipTo(later: Revision): void {
+    // A loaded table has only few revisions to begin with.
+    if (this.#undo instanceof PackedUndo || this.#keeper() !== this) return;
+    for (let next = this.#next!; next !== later; next = this.#next!) {
+      // `applyAfter` may have given the records of one change to another revision too.
+      const own = this.#undo as UndoRecord[];
+      const records = next.#stamp === this.#stamp + 1 ? [...own] : own;
+      for (const record of next.#undo as readonly UndoRecord[]) records.push(record);
+      this.#undo = records;
+      this.#next = next.#next;
+      // It may still be held, and becomes like a result of `after`.
+      [next.#undo, next.#next] = [NO_RECORDS, this];
+    }
+    this.#chain.moved(this.#undo, this.#stamp, later.#stamp);
+  }
+
+  /** The revision this many changes later, even if `skipTo` has freed it. */
   after(changes: number): Revision {
-    const [records, stamp] = [this.#undo, this.#stamp + changes];
+    const stamp = this.#stamp + changes;
+    let keeper = this.#keeper();
+    while (keeper.#next !== undefined && keeper.#next.#stamp <= stamp) keeper = keeper.#next;
+    if (keeper.#stamp === stamp) return keeper;
+    const revision = new Revision(this.#chain, stamp, keeper.#stateAt(stamp));
+    revision.#next = keeper;
+    return revision;
+  }
+
+  /** The revision that has the undo records of the next change. A result of `after` has none of its own. */
+  #keeper(): Revision {
+    return this.#next !== undefined && this.#next.#stamp < this.#stamp ? this.#next : this;
+  }
+
+  #stateAt(stamp: number): State {
+    const [records, changes] = [this.#undo, stamp - this.#stamp];
+    if (records instanceof PackedUndo) return { ...records.countsBefore(changes), ordered: this.ordered };
     const at = firstFailing(changes, records.length - 1, (i) => records[i]!.stamp.timestamp <= stamp);
     const { numRowsBefore: numRows, nextRowIdBefore: nextRowId, orderedBefore: ordered } = records[at]!.stamp;
-    const revision = new Revision(this.#chain, stamp, { numRows, nextRowId, ordered });
-    // `#laterRecords` leaves out those that it has already.
-    revision.#next = this;
-    return revision;
+    return { numRows, nextRowId, ordered };
+  }
+
+  /**
+   * TX-68: packs the undo records up to this revision. No change may be applied before it any more, `skipTo`
+   * must be finished with the earlier ones, and the caller has to expire them.
+   */
+  settle(): void {
+    this.apply();
+    const chain = this.#chain;
+    let each = chain.unpacked ?? this;
+    for (; each.#stamp < this.#stamp; each = each.#next!) each.#pack();
+    chain.unpacked = each;
+    chain.shortenLog();
+  }
+
+  #pack(): void {
+    const [records, next] = [this.#undo, this.#next!];
+    if (records instanceof PackedUndo || records.length < PACKED_RECORDS_MIN || next.ordered !== this.ordered)
+      return;
+    const pieces: UndoPiece[] = [];
+    for (const piece of piecesOf(records, this.table)) if (pieces.push(piece) > PACKED_PIECES_MAX) return;
+    this.#undo = new PackedUndo(pieces);
+    this.#chain.moved(this.#undo, this.#stamp, next.#stamp);
+  }
+
+  /** Whether a read of this revision would first unpack undo records. */
+  get isPacked(): boolean {
+    return (
+      this.#parent === undefined && this.#stamp < this.#chain.start && this.#stamp >= this.#chain.expired
+    );
+  }
+
+  /** Puts the records after this revision into the undo log again, unless they have expired. */
+  *unpacking(): Steps<void> {
+    const chain = this.#chain;
+    while (this.isPacked) {
+      const [{ start }, after] = [chain, this.#keeper().#stamp];
+      chain.needsAfter(after);
+      const log = new UndoLog(chain.table.indexes.map(({ layout }) => layout));
+      let work = 0;
+      for (const keeper of this.#keepersUpTo(start)) {
+        for (const records of keeper.#recordsUpTo(start)) {
+          // Another reader may put the same records into a log of its own meanwhile.
+          for (const { key, rowId, before, after, stamp } of records)
+            log.add(chain.compact(new UndoRecord(key, rowId, before, after, stamp)));
+          work += records.length;
+          if (work < RECORDS_PER_STEP) continue;
+          work = 0;
+          yield;
+        }
+      }
+      if (chain.start === start) chain.lengthenLog(log, after);
+    }
+  }
+
+  /** Whether the undo log has the records after this revision, which it gets now if it can. */
+  #isLogged(): boolean {
+    if (this.isPacked) finish(this.unpacking());
+    return this.#stamp >= this.#chain.start;
+  }
+
+  /** The revisions that have the undo records from this one up to a stamp, in order. */
+  #keepersUpTo(stamp: number): Revision[] {
+    const keepers: Revision[] = [];
+    for (let each = this.#keeper(); each.#next !== undefined && each.#stamp < stamp; each = each.#next)
+      keepers.push(each);
+    return keepers;
+  }
+
+  /** Its own undo records, in one or more lists. */
+  *#recordsUpTo(stamp: number): Generator<readonly UndoRecord[], void> {
+    const undo = this.#undo;
+    for (const records of undo instanceof PackedUndo
+      ? undo.unpack(this.table, this.#stamp, this.ordered)
+      : [undo])
+      yield records.filter((record) => record.stamp.timestamp <= stamp);
+  }
+
+  /** The undo records from an earlier revision to this one. They may begin before it. */
+  undoSince(earlier: Revision): UndoSince {
+    const keepers = earlier.#keepersUpTo(this.#stamp);
+    return {
+      changes: this.#stamp - (keepers[0] ?? this).#stamp,
+      changedRows: keepers.reduce((sum, keeper) => sum + keeper.#undo.length, 0),
+      undo: this.#piecesOf(keepers),
+    };
+  }
+
+  *#piecesOf(keepers: readonly Revision[]): Generator<UndoPiece, void> {
+    for (const keeper of keepers) {
+      const undo = keeper.#undo;
+      if (undo instanceof PackedUndo && keeper.#next!.#stamp <= this.#stamp) yield* undo.pieces;
+      else yield* piecesOf([...keeper.#recordsUpTo(this.#stamp)].flat(), this.table);
+    }
+  }
+
+  /** The revision to which a result of `undoSince` leads back from the present rows of a private table. */
+  static firstOf(table: Table, pieces: Iterable<UndoPiece>): Revision {
+    const groups: UndoPiece[][] = [];
+    for (const piece of pieces) {
+      if (piece.continues) groups.at(-1)!.push(piece);
+      else groups.push([piece]);
+    }
+    const undos = groups.map((group) => new PackedUndo(group));
+    table.timestamp = undos.reduce((sum, { changes }) => sum + changes, 0);
+    const chain = new Chain<Revision>(table, table.timestamp);
+    let first = new Revision(chain, chain.head, table.rows);
+    chain.unpacked = first;
+    for (const undo of undos.reverse()) {
+      const next = first;
+      first = new Revision(chain, next.#stamp - undo.changes, {
+        ...undo.countsBefore(0),
+        ordered: next.ordered,
+      });
+      first.#undo = undo;
+      first.#next = next;
+    }
+    return first;
   }
 
   /**
@@ -304,7 +402,12 @@ export class Revision {
    * then read from a copy of the table.
    */
   expireEarlier(changes = 0): void {
-    if (this.#parent === undefined) this.#chain.expire(this.#stamp + changes);
+    if (this.#parent !== undefined) return;
+    const chain = this.#chain;
+    chain.expire(this.#stamp + changes);
+    if (chain.unpacked === undefined) return;
+    while (chain.unpacked.#next !== undefined && chain.unpacked.#next.#stamp <= chain.expired)
+      chain.unpacked = chain.unpacked.#next;
   }
 
   /** Runs steps that build indexes. They start again, without a pause, if the rows change between two. */
@@ -327,7 +430,7 @@ export class Revision {
     this.apply();
     const chain = this.#chain;
     const isLogged =
-      earlier.#parent === undefined && earlier.#chain === chain && earlier.#stamp >= chain.start;
+      earlier.#parent === undefined && earlier.#chain === chain && earlier.#stamp >= chain.expired;
     return isLogged && earlier.#stamp <= this.#stamp;
   }
 
@@ -355,7 +458,8 @@ export class Revision {
     const rows = this.copyRows();
     const { name, keyColumn, definition, indexes, sizeBound, storedChunkRows } = this.table;
     const copy = new Table(name, rows, keyColumn, definition);
-    const changed = new Set(this.#laterRecords().map(({ rowId }) => rowId));
+    const changed = new Set<number>();
+    for (const records of this.#laterRecords()) for (const { rowId } of records) changed.add(rowId);
     for (const [i, index] of copy.indexes.entries()) index.copyFrom(indexes[i]!, changed);
     // The table may have been measured without the cells that are restored here.
     if (changed.size === 0) copy.sizeBound = sizeBound;
@@ -367,22 +471,12 @@ export class Revision {
    * The records from the rows of the table back to here, without those of absent rows. Of equal index entries
    * only the last can be removed.
    */
-  #laterRecords(): UndoRecord[] {
-    const records: UndoRecord[] = [];
-    for (let each: Revision | undefined = this; each !== undefined; each = each.#next)
-      for (const record of each.#undo)
-        if (record.rowId >= 0 && record.stamp.timestamp > this.#stamp) records.push(record);
-    return records.reverse();
+  *#laterRecords(): Generator<readonly UndoRecord[], void> {
+    const { head } = this.#chain;
+    for (const keeper of this.#keepersUpTo(head).reverse())
+      for (const records of [...keeper.#recordsUpTo(head)].reverse())
+        yield records.filter(({ rowId, stamp }) => rowId >= 0 && stamp.timestamp > this.#stamp).reverse();
   }
-}
-
-/** A shard is sent whole rows, and keeps their records for a minute. */
-function dropUnchangedCells(record: UndoRecord): void {
-  const { before, after } = record;
-  if (before === undefined || after === undefined) return;
-  record.after = after.map((cell, i) =>
-    before[i] === undefined || Object.is(before[i], cell) ? undefined : cell,
-  );
 }
 
 /** The changes that undo records describe, for a table with the rows before them. */

@@ -136,6 +136,18 @@ export class Rows implements RowTable {
     return new Rows(Revision.of(table), table.keyColumn);
   }
 
+  /** @internal */
+  static at(revision: Revision, keyColumn: string, byteLength: number): Rows {
+    const rows = new Rows(revision, keyColumn);
+    rows.#byteLength = byteLength;
+    return rows;
+  }
+
+  /** @internal */
+  get revision(): Revision {
+    return this.#revision;
+  }
+
   /** With the declared index types. A read has wider ones if its rows need them (AV-24). */
   get schema(): Schema {
     return this.#revision.table.schema;
@@ -315,8 +327,7 @@ export class Rows implements RowTable {
    * @internal
    */
   between(later: Rows, changes: number, byteLength: number): Rows {
-    const rows = new Rows(this.#revision.after(changes), this.keyColumn);
-    rows.#byteLength = byteLength;
+    const rows = Rows.at(this.#revision.after(changes), this.keyColumn, byteLength);
     rewindHistory(later, rows, later.changeCountSince(rows) ?? Number.POSITIVE_INFINITY);
     return rows;
   }

@@ -86,7 +86,10 @@ export class Checkpoints {
     const checkpoint = this.learner.checkpointOf(slot, size, checksum);
     if (checkpoint === undefined || slot <= this.slot) return;
     const { log, options } = this.context;
-    this.adopt(checkpoint, trimmedBelow(log, slot, size, options));
+    const { voters, learners } = checkpoint.configuration;
+    // Startup reads the retained log, which only other replicas need.
+    const isAlone = voters.length + learners.length === 1;
+    this.adopt(checkpoint, isAlone ? slot : trimmedBelow(log, slot, size, options));
   }
 
   /** Makes a fully received checkpoint current. It then replaces the state of the state machine. */

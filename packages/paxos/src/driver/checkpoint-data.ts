@@ -11,12 +11,13 @@ import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 import { crc32c } from "../log/checksum.ts";
 import type { DriverClock, StateMachine } from "./interfaces.ts";
 
-/**
- * Checkpoint data is read from disk in chunks of this size and passed on in smaller ones. Each of those takes
- * several milliseconds, so that the pauses of a millisecond or more between them do not slow down startup.
- */
+/** Checkpoint data is read from disk in chunks of this size and passed on in smaller ones. */
 const READ_BYTES = 2 ** 20;
-const SLICE_BYTES = 2 ** 19;
+const SLICE_BYTES = 2 ** 18;
+const READS_AHEAD = 3;
+/** A pause takes a millisecond or more, so at startup and at a close it follows only this much work. */
+const WORK_MS = 8;
+const WORK_BYTES = 2 ** 23;
 
 export interface CheckpointSource {
   readonly clock: DriverClock;
@@ -27,10 +28,13 @@ export interface CheckpointSource {
 /**
  * Stores a checkpoint of the current state. The state is captured before the first `await`, and one chunk is
  * then consumed per event loop turn.
+ *
+ * @param isUrgent whether to consume several chunks in a turn, because little other work is left
  */
 export async function takeCheckpoint(
   { clock, stateMachine, storage }: CheckpointSource,
   { preface, slot }: EffectOf<"takeCheckpoint">,
+  isUrgent = (): boolean => false,
 ): Promise<InputOf<"checkpointTaken">> {
   const saved = stateMachine.save()[Symbol.iterator]();
   let next = saved.next();
@@ -39,12 +43,11 @@ export async function takeCheckpoint(
   const pieces = async function* (): AsyncGenerator<Uint8Array, void> {
     try {
       yield preface;
-      while (next.done !== true) {
+      for (const pacer = new Pacer(clock); next.done !== true; next = saved.next()) {
         size += next.value.length;
         checksum = crc32c(next.value, checksum);
         yield next.value;
-        await nextTurn(clock);
-        next = saved.next();
+        if (pacer.isPauseDue(next.value.length) || !isUrgent()) await pacer.pause();
       }
     } finally {
       saved.return?.();
@@ -86,8 +89,18 @@ async function* readState(
   preface: Uint8Array,
 ): AsyncGenerator<Uint8Array, void> {
   let running = 0;
+  const ahead = new Map<number, Promise<Uint8Array | undefined>>();
   for (let offset = 0; offset < size; ) {
-    const read = await storage.readImage(slot, offset, Math.min(READ_BYTES, size - offset));
+    // A storage may return fewer bytes than it was asked for.
+    if (!ahead.has(offset)) ahead.clear();
+    for (let at = offset; at < size && ahead.size <= READS_AHEAD; at += READ_BYTES) {
+      if (ahead.has(at)) continue;
+      ahead.set(at, storage.readImage(slot, at, Math.min(READ_BYTES, size - at)));
+      // The failure is reported if its turn comes.
+      ahead.get(at)!.catch(() => {});
+    }
+    const read = await ahead.get(offset);
+    ahead.delete(offset);
     if (read === undefined || read.length === 0) throw damaged(slot);
     running = crc32c(read, running);
     const ofPreface = Math.min(read.length, Math.max(0, preface.length - offset));
@@ -103,12 +116,14 @@ async function* inSlices(
   clock: DriverClock,
   pieces: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void> {
+  const pacer = new Pacer(clock);
   for await (const piece of pieces) {
     for (let at = 0; at < piece.length; at += SLICE_BYTES) {
       yield piece.subarray(at, at + SLICE_BYTES);
-      await nextTurn(clock);
+      if (pacer.isPauseDue(SLICE_BYTES)) await pacer.pause();
     }
   }
+  await pacer.pause();
 }
 
 function damaged(slot: number): PaxosError {
@@ -116,8 +131,27 @@ function damaged(slot: number): PaxosError {
   return new PaxosError("KHONSU_STORAGE_CORRUPT", message);
 }
 
-function nextTurn(clock: DriverClock): Promise<void> {
-  return new Promise<void>((resolve) => clock.after(0, resolve));
+/** Counts the work since the last pause. */
+class Pacer {
+  private readonly clock: DriverClock;
+  private start: number;
+  private bytes = 0;
+
+  constructor(clock: DriverClock) {
+    this.clock = clock;
+    this.start = clock.now();
+  }
+
+  isPauseDue(bytes: number): boolean {
+    this.bytes += bytes;
+    return this.bytes >= WORK_BYTES || this.clock.now() - this.start >= WORK_MS;
+  }
+
+  async pause(): Promise<void> {
+    await new Promise<void>((resolve) => this.clock.after(0, resolve));
+    this.start = this.clock.now();
+    this.bytes = 0;
+  }
 }
 
 async function joined(pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

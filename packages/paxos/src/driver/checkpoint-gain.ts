@@ -14,6 +14,9 @@ const SMALL_BYTES = 2 ** 20;
 const GAIN_MIN = 1.5;
 /** Rebuilding this much of the state takes about a second. */
 const REBUILT_BYTES_MIN = 2 ** 25;
+/** At a close, a checkpoint is written for a tenth of a second, and for that share of its own size. */
+const CLOSING_BYTES_MIN = 2 ** 22;
+const CLOSING_SHARE = 16;
 
 type Application = Pick<StateMachine, "savedBytes" | "rebuiltBytes">;
 
@@ -39,10 +42,14 @@ export class CheckpointGain {
     this.isPostponed = false;
   }
 
-  /** Whether the driver writes the checkpoint that the replica requests. Otherwise it is postponed. */
-  admit(): boolean {
+  /**
+   * Whether the driver writes the checkpoint that the replica requests. Otherwise it is postponed.
+   *
+   * @param isClosing whether a startup is about to follow
+   */
+  admit(isClosing = false): boolean {
     const bytes = this.checkpointBytes;
-    if (this.pays(bytes)) this.onCheckpoint(bytes);
+    if (this.pays(bytes) || (isClosing && this.paysAtClose)) this.onCheckpoint(bytes);
     else this.isPostponed = true;
     return !this.isPostponed;
   }
@@ -50,6 +57,11 @@ export class CheckpointGain {
   /** Whether the driver requests a checkpoint. While one is postponed, the log keeps deleted data. */
   get isDue(): boolean {
     return (this.isPostponed || this.rebuiltBytes >= REBUILT_BYTES_MIN) && this.pays(this.checkpointBytes);
+  }
+
+  /** Whether a checkpoint now would noticeably shorten the startup that follows. */
+  get paysAtClose(): boolean {
+    return this.rebuiltBytes >= Math.max(CLOSING_BYTES_MIN, this.checkpointBytes / CLOSING_SHARE);
   }
 
   /** Since the last checkpoint. */

@@ -82,7 +82,9 @@ export class Driver {
   private readonly writes: Writes;
   private readonly followers: DeferredFollowers;
   private readSequence = 0;
-  private isTakingCheckpoint = false;
+  /** Resolves once the checkpoint that is being written is known to the replica, or has failed. */
+  private takingCheckpoint: Promise<void> | undefined = undefined;
+  private isClosing = false;
   private readonly checkpointGain: CheckpointGain;
   private readonly results = new PendingResults();
   private readonly deferred: DeferredEntries;
@@ -260,6 +262,18 @@ export class Driver {
     return this.writes.flush();
   }
 
+  /** Writes a checkpoint if that shortens the next startup. The replica keeps working until `close`. */
+  async checkpointBeforeClose(): Promise<void> {
+    this.isClosing = true;
+    await this.takingCheckpoint;
+    if (!this.closed && this.checkpointGain.paysAtClose) {
+      this.feed({ kind: "checkpointRequested" });
+      this.run(() => this.deferred.release());
+      await this.takingCheckpoint;
+    }
+    if (!this.closed) await this.flush();
+  }
+
   /**
    * Stops feeding the replica, as a crash would, and waits for the write in progress. The storage stays open.
    */
@@ -370,10 +384,10 @@ export class Driver {
         if (!this.closed) this.deferred.push(effect);
         break;
       case "readChunk":
-        this.background(readChunk(this.options.storage, effect));
+        void this.background(readChunk(this.options.storage, effect));
         break;
       case "readEntries":
-        this.background(this.readEntries(effect));
+        void this.background(this.readEntries(effect));
         break;
       case "retired":
         this.deferred.release();
@@ -429,7 +443,7 @@ export class Driver {
       this.applied = checkpoint.slot;
       return input;
     });
-    this.background(restored);
+    void this.background(restored);
   }
 
   private onDurable(effects: readonly PersistEffect[]): void {
@@ -453,17 +467,16 @@ export class Driver {
   private takeCheckpoint(effect: EffectOf<"takeCheckpoint">): void {
     // A peer's checkpoint may have arrived during a pause of the application.
     if (effect.slot < this.replica.status().checkpoint) return;
-    if (this.isTakingCheckpoint || !this.checkpointGain.admit()) return;
-    this.isTakingCheckpoint = true;
-    const taken = takeCheckpoint(this.options, effect).finally(() => {
-      this.isTakingCheckpoint = false;
+    if (this.takingCheckpoint !== undefined || !this.checkpointGain.admit(this.isClosing)) return;
+    const taken = takeCheckpoint(this.options, effect, () => this.isClosing).finally(() => {
+      this.takingCheckpoint = undefined;
     });
-    this.background(taken);
+    this.takingCheckpoint = this.background(taken);
   }
 
   /** Runs a read or a checkpoint in the background. A failure counts as a disk failure. */
-  private background(work: Promise<Input>): void {
-    work
+  private background(work: Promise<Input>): Promise<void> {
+    return work
       .then((input) => this.feed(input))
       .catch((error: unknown) => this.feed({ kind: "storageFailed", message: String(error) }));
   }

@@ -192,6 +192,11 @@ export class ReplicatedLog {
     return this.#driver.changeMembership(change);
   }
 
+  /** Like `Driver.checkpointBeforeClose`. */
+  checkpointBeforeClose(): Promise<void> {
+    return this.#driver.checkpointBeforeClose();
+  }
+
   /**
    * Stops the replica, as a crash would, after the write in progress. Waiting commands are rejected. The
    * storage stays open.

@@ -46,6 +46,8 @@ interface BaseHeader {
 
 /** The size of the pieces in which checkpoint data is written. Other writes can be interleaved. */
 const PIECE_BYTES = 2 ** 20;
+/** So many pieces are made while earlier ones are being synced. */
+const PIECES_AHEAD = 6;
 const NO_SCALARS: readonly Scalar[] = [];
 
 export class GroupLog implements AcceptorStorage {
@@ -125,13 +127,16 @@ export class GroupLog implements AcceptorStorage {
     // The totals have changed, so the next batch needs the deletions. A failure also fails the writes below.
     this.#commit.write(addAll(operations.splice(0))).catch(() => {});
     let offset = 0;
+    const writes: Promise<void>[] = [];
     for await (const piece of inPieces(pieces, PIECE_BYTES)) {
       // A newer checkpoint has arrived from a peer in the meantime, and the stored part of this one is
       // deleted.
       if (this.#current !== undefined && this.#current.slot > slot) return;
       this.#checkpointData.put(slot, offset, piece, operations);
       offset += piece.byteLength;
-      await this.#commit.write(addAll(operations.splice(0)));
+      const write = this.#commit.write(addAll(operations.splice(0)));
+      write.catch(() => {});
+      if (writes.push(write) > PIECES_AHEAD) await writes.shift();
     }
     await this.#commit.write(addAll(operations));
   }

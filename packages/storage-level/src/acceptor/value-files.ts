@@ -19,9 +19,11 @@ const KEY_BYTES_MAX = 100;
 const NUMBER_BYTES = 6;
 const FILE_NAME = /^((?:[0-9a-f]{2})+)-(\d+)\.value$/;
 const OPEN_FILES_MAX = 8;
+const READS_AHEAD = 3;
 const READ_PAUSE_MS = 100;
 const READ_ATTEMPTS_MAX = 600;
 
+type Entry = [key: Uint8Array, value: Uint8Array];
 type Put = Extract<BatchOperation, { readonly type: "put" }>;
 
 export class ValueFiles implements LevelDatabase {
@@ -75,15 +77,14 @@ export class ValueFiles implements LevelDatabase {
     return values;
   }
 
-  async *iterator(
-    options: Parameters<LevelDatabase["iterator"]>[0],
-  ): AsyncIterable<[Uint8Array, Uint8Array]> {
-    for await (const [key, stored] of this.#database.iterator(options)) {
-      const path = this.#pathOf(key, stored);
-      const value = path === undefined ? stored : await read(path);
-      if (value === undefined) throw corrupt(`the file ${path} is lost`);
-      yield [key, value];
+  async *iterator(options: Parameters<LevelDatabase["iterator"]>[0]): AsyncIterable<Entry> {
+    const ahead: (Entry | Promise<Entry>)[] = [];
+    for await (const entry of this.#database.iterator(options)) {
+      const path = this.#pathOf(...entry);
+      if (ahead.push(path === undefined ? entry : readEntry(entry[0], path)) > READS_AHEAD)
+        yield ahead.shift()!;
     }
+    yield* ahead;
   }
 
   async close(): Promise<void> {
@@ -160,6 +161,16 @@ function numberIn(stored: Uint8Array | undefined): number | undefined {
 
 function hex({ buffer, byteOffset, byteLength }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, byteLength).toString("hex");
+}
+
+/** A failure is reported only to a caller who waits for the result. */
+function readEntry(key: Uint8Array, path: string): Promise<Entry> {
+  const entry = read(path).then((value): Entry => {
+    if (value === undefined) throw corrupt(`the file ${path} is lost`);
+    return [key, value];
+  });
+  entry.catch(() => {});
+  return entry;
 }
 
 /** Undefined if the file is missing. A failure would stop the replica, so it waits for a file descriptor. */

@@ -338,7 +338,7 @@ export const configSchema = z
         shutdownMs: milliseconds
           .default(10_000)
           .describe(
-            "The time allowed for transferring leadership and draining requests when the node stops.",
+            "The time allowed for transferring leadership, draining requests and writing checkpoints when the node stops.",
           ),
       })
       .prefault({}),

@@ -64,6 +64,8 @@ export interface HostedGroups {
   reopen?(): Promise<void>;
   /** Conditions that will become problems unless an operator acts. */
   readonly warnings?: readonly string[];
+  /** Writes the checkpoints that shorten the next start of this node. */
+  checkpointBeforeClose?(): Promise<void>;
   /** Closes all groups. Their logs are kept. */
   close(): Promise<void>;
 }

@@ -192,6 +192,11 @@ export class PaxosGroups implements HostedGroups {
     await this.#disk!.remove(nameOf(group));
   }
 
+  async checkpointBeforeClose(): Promise<void> {
+    // One after another, so that most are complete if the time runs out. A failure stops only its group.
+    for (const { log } of [...this.#groups.values()]) await log.checkpointBeforeClose().catch(() => {});
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#groups.keys()].map((group) => this.closeGroup(group)));
     await this.#disk?.close();

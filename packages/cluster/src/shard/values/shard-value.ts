@@ -38,7 +38,7 @@ import { decodeRows, keysOfChange, type Origin, partsOf, type RowsChange } from 
 import { encodeFound } from "../tables/found-rows.ts";
 import { precomputed } from "../tables/precomputed.ts";
 import type { ChangeMode, MergeBy } from "../transaction.ts";
-import { ChunkList } from "./chunk-list.ts";
+import { ChunkList, type HeldRows } from "./chunk-list.ts";
 import { type OnRows, plainDefinition, withChanges, withChunks } from "./decode-chunks.ts";
 import type { PackedBytes } from "./shared-bytes.ts";
 import {
@@ -130,6 +130,19 @@ export class ShardValue {
     // Otherwise each version that was read would keep its own copy of the table until it is purged.
     before.#rows = undefined;
     return value;
+  }
+
+  /** A table whose rows stand for all of its chunks (TX-49). @internal */
+  static holding(held: HeldRows, count: number): ShardValue {
+    const { definition, hash, keyColumn, rows } = held;
+    const form = { keyColumn, definition, isTable: true, isWhole: false };
+    return new ShardValue(ChunkList.holding(held, count), form, hash, rows);
+  }
+
+  /** Spares the decoding of the chunks, whose result a checkpoint has stored. @internal */
+  restoreRows(rows: Rows): void {
+    this.#decoded ??= rows;
+    this.#before = undefined;
   }
 
   /** This table after other changes by its key. @internal */

@@ -1,6 +1,6 @@
 /**
- * Compares a replica whose tables change in place (TX-55) with one that has a version for each commit,
- * because a capture of it never ends.
+ * Compares a replica whose tables change in place (TX-55) with one that has a version and the undo records of
+ * each commit, because it never learns that a commit is final.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import { rowType } from "@khonsu/core";
@@ -17,7 +17,7 @@ import { toPieces } from "../../migration/pieces.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";
-import { HELD_ROWS_VERSION } from "../feature-versions.ts";
+import { HELD_ROWS_VERSION, SAVED_TABLES_VERSION } from "../feature-versions.ts";
 import { readAt } from "../read.ts";
 import { ShardStateMachine } from "../state-machine.ts";
 import type { KeyOperation, RowsRead, RowsStep } from "../transaction.ts";
@@ -35,8 +35,8 @@ function record(ids: readonly number[], count: number, more: Partial<RowsStep> =
   return { kind: "rows", keyColumn: "id", steps: [{ ...step, ...parts, ...more }] };
 }
 
-function logOf(isDeclared: boolean): TableLog {
-  const log = new TableLog(HELD_ROWS_VERSION, { supportsTables: true });
+function logOf(isDeclared: boolean, version = HELD_ROWS_VERSION): TableLog {
+  const log = new TableLog(version, { supportsTables: true });
   log.commit(put(items(range(0, 20), 0)));
   const define = encodeTableChange(defineOf({ key: "id", indexes: { byCount: { on: ["count"] } } }));
   log.commit(isDeclared ? { kind: "merge", steps: [{ ...define, keyColumn: undefined }] } : record([0], 0));
@@ -73,14 +73,15 @@ function answersOf(machine: ShardStateMachine, at: CommitTimestamp, rows: readon
   };
 }
 
-test.each(range(0, howMany(3, 120)))(
-  "TX-55: no verdict, hash or read shows the difference (seed %i)",
+test.each(range(0, howMany(8, 120)))(
+  "TX-55, TX-68, TX-69: no verdict, hash or read shows the difference (seed %i)",
   (seed) => {
     const random = new Random(seed);
-    const log = logOf(seed % 2 === 0);
+    const log = logOf(seed % 2 === 0, seed % 8 < 6 ? SAVED_TABLES_VERSION : HELD_ROWS_VERSION);
     const { machine } = log;
     const plain = new ShardStateMachine(0);
-    plain.versions.capture();
+    const install = plain.versions.install.bind(plain.versions);
+    plain.versions.install = (key, timestamp, value) => install(key, timestamp, value);
     for (const entry of log.entries) plain.apply(decodeCommand(entry));
     let copy = restored(machine);
     let applied = log.entries.length;
@@ -127,6 +128,8 @@ test.each(range(0, howMany(3, 120)))(
         verdict = log.commit(random.pick(whole));
       } else if (random.chance(rarely / 3))
         verdict = log.apply({ kind: "floors", gcFloor: past(), idFloor: 0 });
+      // These push the undo records of the others out of the log.
+      else if (random.chance(12)) verdict = log.commit(record(range(200, 300 + step / 2), count - 2));
       else verdict = log.commit(operation, request);
       for (const other of [plain, copy])
         expect(verdictOf(other.apply(decodeCommand(log.entries[applied]!)).status)).toBe(verdict);

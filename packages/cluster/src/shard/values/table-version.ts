@@ -15,6 +15,8 @@ type ShardVersion = Version<ShardValue>;
 
 /** The undo records of a version stay in memory until its last commit is purged. */
 const COMMITS_MAX = 256;
+/** They are packed only once it has a successor. */
+const RECORDS_MAX = 512;
 /** The positions of a commit's numbers, and their count. */
 const [TIMESTAMP, HASH, CHUNK_COUNT, BYTE_LENGTH, SLOTS] = [0, 1, 2, 3, 4];
 
@@ -46,8 +48,8 @@ class Commits {
   add(timestamp: CommitTimestamp, value: ShardValue): boolean {
     const { length } = this;
     const rows = value.table;
-    if (length === COMMITS_MAX || this.start > 0 || rows?.changeCountSince(this.#firstRows) !== length)
-      return false;
+    const isFull = length === COMMITS_MAX || this.#firstRows.revision.recordCount >= RECORDS_MAX;
+    if (isFull || this.start > 0 || rows?.changeCountSince(this.#firstRows) !== length) return false;
     if (!value.detachFrom(this.last, this.#chunks)) return false;
     this.#firstRows.skipTo(rows);
     this.#numbers.push(timestamp, value.hash, value.chunkCount, value.byteLength);

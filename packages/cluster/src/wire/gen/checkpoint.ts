@@ -4,7 +4,7 @@ import { UploadPiece } from "./upload.ts";
 import { MigrationState } from "./migration.ts";
 import { TransactionId, AbortReason, Transaction, Commitment } from "./transaction.ts";
 
-export type CheckpointRecord = CheckpointHeader | OutcomeEntry | VersionEntry | CheckpointEnd | UploadPiece;
+export type CheckpointRecord = CheckpointHeader | OutcomeEntry | VersionEntry | CheckpointEnd | UploadPiece | SavedRows | SavedUndo | SavedTableEnd;
 export const CheckpointRecord: wire.Codec<CheckpointRecord> = {
   write(writer, value) {
     if (value.kind === "header") wire.writeNested(writer, 1, CheckpointHeader, value);
@@ -12,6 +12,9 @@ export const CheckpointRecord: wire.Codec<CheckpointRecord> = {
     if (value.kind === "version") wire.writeNested(writer, 3, VersionEntry, value);
     if (value.kind === "end") wire.writeNested(writer, 4, CheckpointEnd, value);
     if (value.kind === "piece") wire.writeNested(writer, 5, UploadPiece, value);
+    if (value.kind === "rows") wire.writeNested(writer, 6, SavedRows, value);
+    if (value.kind === "undo") wire.writeNested(writer, 7, SavedUndo, value);
+    if (value.kind === "table") wire.writeNested(writer, 8, SavedTableEnd, value);
   },
   read(reader) {
     let $content: CheckpointRecord | undefined;
@@ -23,6 +26,9 @@ export const CheckpointRecord: wire.Codec<CheckpointRecord> = {
         case 3: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(VersionEntry.read); break;
         case 4: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(CheckpointEnd.read); break;
         case 5: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(UploadPiece.read); break;
+        case 6: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(SavedRows.read); break;
+        case 7: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(SavedUndo.read); break;
+        case 8: seen = wire.once(reader, seen, 1, "CheckpointRecord.content"); $content = reader.nested(SavedTableEnd.read); break;
         default: throw reader.unsupported(`CheckpointRecord has field ${field}`);
       }
     }
@@ -266,27 +272,159 @@ export type ValueChunks = {
   readonly extendsOlder: boolean;
   readonly lengths: readonly number[];
   readonly size?: number | undefined;
+  readonly changes?: number | undefined;
+  readonly replaced?: ReplacedChunks | undefined;
 };
 export const ValueChunks: wire.Codec<ValueChunks> = {
   write(writer, value) {
     if (value.extendsOlder) writer.presentUint(1, value.extendsOlder ? 1 : 0);
     wire.writePacked(writer, 2, value.lengths);
     if (value.size !== undefined) writer.presentUint(3, value.size);
+    if (value.changes !== undefined) writer.presentUint(4, value.changes);
+    if (value.replaced !== undefined) wire.writeNested(writer, 5, ReplacedChunks, value.replaced);
   },
   read(reader) {
     let $extendsOlder: ValueChunks["extendsOlder"] = false;
     let $lengths: ValueChunks["lengths"] = wire.NO_ITEMS;
     let $size: ValueChunks["size"] | undefined;
+    let $changes: ValueChunks["changes"] | undefined;
+    let $replaced: ValueChunks["replaced"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: seen = wire.once(reader, seen, 1, "ValueChunks.extendsOlder"); $extendsOlder = reader.bool(); break;
         case 2: $lengths = wire.readUint32s(reader, $lengths); break;
         case 3: seen = wire.once(reader, seen, 4, "ValueChunks.size"); $size = reader.uint(); break;
+        case 4: seen = wire.once(reader, seen, 8, "ValueChunks.changes"); $changes = reader.uint32(); break;
+        case 5: seen = wire.once(reader, seen, 16, "ValueChunks.replaced"); $replaced = reader.nested(ReplacedChunks.read); break;
         default: throw reader.unsupported(`ValueChunks has field ${field}`);
       }
     }
-    const value: wire.Mutable<ValueChunks> = { kind: "chunks", extendsOlder: $extendsOlder, lengths: $lengths, size: $size };
+    const value: wire.Mutable<ValueChunks> = { kind: "chunks", extendsOlder: $extendsOlder, lengths: $lengths, size: $size, changes: $changes, replaced: $replaced };
+    return value;
+  },
+};
+
+export type ReplacedChunks = {
+  readonly hash: number;
+  readonly count: number;
+  readonly keyColumn: string | undefined;
+  readonly definition?: string | undefined;
+};
+export const ReplacedChunks: wire.Codec<ReplacedChunks> = {
+  write(writer, value) {
+    if (value.hash !== 0) writer.fixed32(1, value.hash);
+    if (value.count !== 0) writer.presentUint(2, value.count);
+    if (value.keyColumn !== undefined) wire.writeText(writer, 3, value.keyColumn);
+    if (value.definition !== undefined) wire.writeText(writer, 4, value.definition);
+  },
+  read(reader) {
+    let $hash: ReplacedChunks["hash"] = 0;
+    let $count: ReplacedChunks["count"] = 0;
+    let $keyColumn: ReplacedChunks["keyColumn"] | undefined;
+    let $definition: ReplacedChunks["definition"] | undefined;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "ReplacedChunks.hash"); $hash = reader.fixed32(); break;
+        case 2: seen = wire.once(reader, seen, 2, "ReplacedChunks.count"); $count = reader.uint(); break;
+        case 3: seen = wire.once(reader, seen, 4, "ReplacedChunks.keyColumn"); $keyColumn = reader.string(); break;
+        case 4: seen = wire.once(reader, seen, 8, "ReplacedChunks.definition"); $definition = reader.string(); break;
+        default: throw reader.unsupported(`ReplacedChunks has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<ReplacedChunks> = { hash: $hash, count: $count, keyColumn: $keyColumn, definition: $definition };
+    return value;
+  },
+};
+
+export type SavedRows = {
+  readonly kind: "rows";
+  readonly first: number;
+  readonly missing: readonly number[];
+  readonly length: number;
+};
+export const SavedRows: wire.Codec<SavedRows> = {
+  write(writer, value) {
+    if (value.first !== 0) writer.presentUint(1, value.first);
+    wire.writePacked(writer, 2, value.missing);
+    if (value.length !== 0) writer.presentUint(3, value.length);
+  },
+  read(reader) {
+    let $first: SavedRows["first"] = 0;
+    let $missing: SavedRows["missing"] = wire.NO_ITEMS;
+    let $length: SavedRows["length"] = 0;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "SavedRows.first"); $first = reader.uint32(); break;
+        case 2: $missing = wire.readUint32s(reader, $missing); break;
+        case 3: seen = wire.once(reader, seen, 4, "SavedRows.length"); $length = reader.uint32(); break;
+        default: throw reader.unsupported(`SavedRows has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<SavedRows> = { kind: "rows", first: $first, missing: $missing, length: $length };
+    return value;
+  },
+};
+
+export type SavedUndo = {
+  readonly kind: "undo";
+  readonly counts: readonly number[];
+  readonly length: number;
+  readonly continues: boolean;
+};
+export const SavedUndo: wire.Codec<SavedUndo> = {
+  write(writer, value) {
+    wire.writePacked(writer, 1, value.counts);
+    if (value.length !== 0) writer.presentUint(2, value.length);
+    if (value.continues) writer.presentUint(3, value.continues ? 1 : 0);
+  },
+  read(reader) {
+    let $counts: SavedUndo["counts"] = wire.NO_ITEMS;
+    let $length: SavedUndo["length"] = 0;
+    let $continues: SavedUndo["continues"] = false;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: $counts = wire.readUint32s(reader, $counts); break;
+        case 2: seen = wire.once(reader, seen, 2, "SavedUndo.length"); $length = reader.uint32(); break;
+        case 3: seen = wire.once(reader, seen, 4, "SavedUndo.continues"); $continues = reader.bool(); break;
+        default: throw reader.unsupported(`SavedUndo has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<SavedUndo> = { kind: "undo", counts: $counts, length: $length, continues: $continues };
+    return value;
+  },
+};
+
+export type SavedTableEnd = {
+  readonly kind: "table";
+  readonly keyColumn: string;
+  readonly definition?: string | undefined;
+  readonly nextRowId: number;
+};
+export const SavedTableEnd: wire.Codec<SavedTableEnd> = {
+  write(writer, value) {
+    wire.writeText(writer, 1, value.keyColumn);
+    if (value.definition !== undefined) wire.writeText(writer, 2, value.definition);
+    if (value.nextRowId !== 0) writer.presentUint(3, value.nextRowId);
+  },
+  read(reader) {
+    let $keyColumn: SavedTableEnd["keyColumn"] | undefined;
+    let $definition: SavedTableEnd["definition"] | undefined;
+    let $nextRowId: SavedTableEnd["nextRowId"] = 0;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "SavedTableEnd.keyColumn"); $keyColumn = reader.string(); break;
+        case 2: seen = wire.once(reader, seen, 2, "SavedTableEnd.definition"); $definition = reader.string(); break;
+        case 3: seen = wire.once(reader, seen, 4, "SavedTableEnd.nextRowId"); $nextRowId = reader.uint32(); break;
+        default: throw reader.unsupported(`SavedTableEnd has field ${field}`);
+      }
+    }
+    if ($keyColumn === undefined) throw reader.malformed("SavedTableEnd has no keyColumn");
+    const value: wire.Mutable<SavedTableEnd> = { kind: "table", keyColumn: $keyColumn, definition: $definition, nextRowId: $nextRowId };
     return value;
   },
 };

@@ -267,6 +267,22 @@ export class UndoLog implements ExpiringLog {
     return true;
   }
 
+  /** The last commit that is followed by at least so many records; 0 if there is none. */
+  commitBeforeLast(count: number): number {
+    return this.size < count ? 0 : this.#records[this.#records.length - count]!.stamp.timestamp - 1;
+  }
+
+  /** Takes over the records of another log, which precede its own. */
+  prepend(earlier: UndoLog): void {
+    for (const record of this.#records.slice(this.#first)) {
+      record.isNewest = true;
+      earlier.add(record);
+    }
+    this.#newestByKey = earlier.#newestByKey;
+    this.#lastChanges = earlier.#lastChanges;
+    this.#keep(earlier.#records);
+  }
+
   expire(oldestSnapshot: number): void {
     const records = this.#records;
     let first = this.#first;
