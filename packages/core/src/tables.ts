@@ -18,8 +18,10 @@ export {
   writeRows,
 } from "./row-api/batch-table.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
+export { checkRow } from "./row-api/keyed-table.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
 export { columnsIn } from "./row-api/range-query.ts";
+export { needsRules, type RuleKeeper, ruledTransactionOf, verifyReferences } from "./row-api/rule-keeper.ts";
 export type { TableAccess, TableSource } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export {
@@ -46,6 +48,15 @@ export {
 export type { BoundOf, IfUnknown } from "./row-codec/index-values.ts";
 export { ownRowType } from "./row-codec/own-row-type.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
+export { columnsOfCondition, NO_RULES } from "./row-codec/rules.ts";
+export { conformGiven } from "./rules/batch-writes.ts";
+export { omittedBy } from "./rules/defaults.ts";
+export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
+export { CheckedBatches } from "./rules/references.ts";
+export { ALL_ROWS, type RuleStore } from "./rules/rule-store.ts";
+export { RuledTable } from "./rules/ruled-table.ts";
+export { carryMarks, type OwnCommit, restoreMarks, SEQUENCES, Sequences } from "./rules/sequences.ts";
+export { TransactionRules } from "./rules/transaction-rules.ts";
 export {
   decodeTableChange,
   type EncodedChange,
@@ -59,6 +70,7 @@ export {
   decodeDefinition,
   encodeDefinition,
   type IndexDefinition,
+  isTextWithRules,
   type TableDefinition,
 } from "./table/definition.ts";
 export {
@@ -74,10 +86,13 @@ export { finish, type Steps } from "./table/steps.ts";
 export { storedDefinition } from "./table/stored-names.ts";
 export {
   alterOf,
+  altersRules,
   changesNullability,
   defineOf,
+  SQL_DEFAULT,
   strictDefineOf,
   type TableChange,
+  wantedRulesOf,
 } from "./table/table-change.ts";
 export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";

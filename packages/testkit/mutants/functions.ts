@@ -126,8 +126,8 @@ const inTests: readonly Mutant[] = [
     name: "ap-4-handle-not-revoked",
     description: "An evicted run can still write into its batch.",
     file: app("execution/call-scope.ts"),
-    search: "if (this.#end === undefined) return;",
-    replace: 'if (this.#end === undefined || this.#end.kind === "evicted") return;',
+    search: "if (this.#end === undefined && !this.hasReturned) return;",
+    replace: 'if ((this.#end === undefined && !this.hasReturned) || this.#end?.kind === "evicted") return;',
   },
   {
     name: "ap-6-doubt-is-refusal",

@@ -15,7 +15,10 @@ const RETIRED: readonly (readonly [words: string, term: string])[] = [
   ["taker", "target"],
   ["floors?", "threshold"],
   ["birth", "start timestamp"],
-  ["rules", "feature version"],
+  [
+    "(shard|merge|log|latest|common) rules|rules version",
+    "feature version; a table's rules are its defaults, references and checks",
+  ],
   ["editions?", "epoch"],
   ["standings?", "ownership, or state"],
   ["coming", "incoming"],

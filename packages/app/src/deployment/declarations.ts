@@ -5,13 +5,14 @@
 import type { RowType, TableDescription, TransactionContext } from "@khonsu/core";
 import { Field, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
+import { defaultOptionsOf, defineTables } from "@khonsu/core/tables";
 import type { TableTypes } from "../definition.ts";
 
 /** What the tables allow while the migrations run. */
 export interface Leniency {
   /** New columns are optional, and what cannot be declared yet is left for later. */
   readonly columns: boolean;
-  /** New indexes are not unique. */
+  /** New indexes are not unique. With either leniency, new references and checks are left for later. */
   readonly duplicates: boolean;
 }
 
@@ -61,10 +62,8 @@ export class Declarations {
   }
 
   async declareEarly(tx: TransactionContext): Promise<void> {
-    for (const [name, type] of this.#declared) {
-      if (this.isLenient) await this.#extend(tx, name, this.#stored.get(name));
-      else await tx.defineTable(name, type);
-    }
+    if (!this.isLenient) return defineTables(tx, [...this.#declared]);
+    for (const name of this.#declared.keys()) await this.#extend(tx, name, this.#stored.get(name));
   }
 
   /** Adds what could not be declared before a migration has altered the table. */
@@ -74,10 +73,8 @@ export class Declarations {
 
   /** Afterwards each table is as its row type says, so the next start needs no migration. */
   async declareFinally(tx: TransactionContext): Promise<void> {
-    for (const [name, type] of this.#declared) {
-      if (this.isLenient) await this.#tighten(tx, name, type);
-      await tx.defineTable(name, type);
-    }
+    if (this.isLenient) for (const [name, type] of this.#declared) await this.#tighten(tx, name, type);
+    await defineTables(tx, [...this.#declared]);
   }
 
   async #extend(tx: TransactionContext, name: string, stored: TableDescription | undefined): Promise<void> {
@@ -87,7 +84,12 @@ export class Declarations {
     const indexes = missing.map(([index, { on, unique }]) => [index, { on, unique: unique && !duplicates }]);
     const schema = columns ? new Schema(lenientFields(type, stored)) : type.schema;
     try {
-      await tx.defineTable(name, { schema, key: type.keyColumns, indexes: Object.fromEntries(indexes) });
+      await tx.defineTable(name, {
+        schema,
+        key: type.keyColumns,
+        indexes: Object.fromEntries(indexes),
+        defaults: defaultOptionsOf(type.rules),
+      });
     } catch (error) {
       // A migration may still rename the key, or replace the table. If none does, the last declaration fails.
       if (!columns || !COLUMN_ERRORS.includes(codeOf(error))) throw error;
@@ -129,7 +131,9 @@ function formerRequiredOf({ schema }: AnyType, stored: TableDescription | undefi
   return (stored?.columns ?? []).flatMap(({ name, nullable }) => (!nullable && isFormer(name) ? name : []));
 }
 
-/** The stored columns keep their types and become no stricter. New ones are optional. */
+/**
+ * The stored columns keep their types and become no stricter. New ones are optional, or get their defaults.
+ */
 function lenientFields(type: AnyType, stored: TableDescription | undefined): Field[] {
   const declared = new Map(type.schema.fields.map((field) => [field.name, field]));
   const former = formerRequiredOf(type, stored);
@@ -138,7 +142,9 @@ function lenientFields(type: AnyType, stored: TableDescription | undefined): Fie
     return new Field(name, dataType, isOptional);
   });
   const isNew = ({ name }: Field) => !existing.some((field) => field.name === name);
-  return [...existing, ...optionalFields(type).filter(isNew)];
+  const hasDefault = ({ name }: Field) => type.rules?.defaults.some(({ column }) => column === name) === true;
+  const added = optionalFields(type).filter(isNew);
+  return [...existing, ...added.map((field) => (hasDefault(field) ? declared.get(field.name)! : field))];
 }
 
 function optionalFields({ keyColumns, schema }: AnyType): Field[] {
@@ -148,9 +154,16 @@ function optionalFields({ keyColumns, schema }: AnyType): Field[] {
 }
 
 function withOptionalColumns(type: AnyType): AnyType {
-  const { columnTypes, indexes, isKeyArray, keyColumns } = type;
+  const { columnTypes, indexes, isKeyArray, keyColumns, rules } = type;
   // The class is that of the app's copy of the package, which also made the conversions of the columns.
   const Type = type.constructor as typeof RowType<Record<string, unknown>>;
   const key = isKeyArray ? keyColumns : keyColumns[0]!;
-  return new Type(new Schema(optionalFields(type)), key, indexes, columnTypes);
+  return new Type(
+    new Schema(optionalFields(type)),
+    key,
+    indexes,
+    columnTypes,
+    undefined,
+    rules && { ...rules, references: [], checks: [] },
+  );
 }

@@ -19,6 +19,7 @@ import type {
   TransactionContext,
   Unchecked,
 } from "@khonsu/core";
+import { ruledTransactionOf, verifyReferences } from "@khonsu/core/tables";
 import { guardedHook } from "./call.ts";
 import type { CallScope } from "./call-scope.ts";
 
@@ -66,7 +67,7 @@ class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evi
 
   table(key: string, type?: AnyRowType, options?: Pick<MergeOptions, "onConflict">): AnyTable {
     if (options?.onConflict !== undefined) this.#scope.evict();
-    return new BatchedTable(this.#open().table(key, type), type, this.#scope);
+    return new BatchedTable(this.#open().table(key, type), type, this.#scope, this.#tx, key);
   }
 
   read(key: string): unknown {
@@ -91,6 +92,13 @@ class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evi
 
   guardOperations(check: (() => void) | undefined): void {
     this.#scope.guard = check;
+  }
+
+  /** Called once the body has returned. */
+  verifyReferences(): unknown {
+    const verifying = verifyReferences(this.#open());
+    this.#scope.hasReturned = true;
+    return this.#scope.read(verifying);
   }
 
   get id(): never {
@@ -119,7 +127,18 @@ class BatchedTable implements AnyTable {
   readonly #type: AnyRowType | undefined;
   readonly #scope: CallScope;
 
-  constructor(table: AnyTable, type: AnyRowType | undefined, scope: CallScope) {
+  readonly #tx: TransactionContext;
+  readonly #key: string;
+
+  constructor(
+    table: AnyTable,
+    type: AnyRowType | undefined,
+    scope: CallScope,
+    tx: TransactionContext,
+    key: string,
+  ) {
+    this.#tx = tx;
+    this.#key = key;
     this.#table = table;
     this.#type = type;
     this.#scope = scope;
@@ -174,7 +193,11 @@ class BatchedTable implements AnyTable {
     try {
       const parts = type.keyColumns.map((name) => row[name]);
       const changes = { ...row };
-      for (const { name } of type.schema.fields) changes[name] = row[name] ?? null;
+      for (const { name } of type.schema.fields) {
+        const value = row[name];
+        changes[name] = value === undefined && !this.#hasDefault(name) ? null : value;
+      }
+      if (parts.includes(undefined)) return void scope.write(table.insert(row));
       const updating = table.update(type.isKeyArray ? parts : parts[0], changes);
       if (updating === false) table.insert(row);
       if (typeof updating === "boolean") return;
@@ -188,6 +211,12 @@ class BatchedTable implements AnyTable {
     } catch {
       scope.evict();
     }
+  }
+
+  /** An upsert that omits such a column keeps its value. */
+  #hasDefault(name: string): boolean {
+    const rules = [this.#type!.rules, ruledTransactionOf(this.#tx).knownRules?.(this.#key)];
+    return rules.some((each) => each?.defaults.some(({ column }) => column === name));
   }
 
   by(name: string): IndexContext<Row> {

@@ -1,5 +1,6 @@
 /** One run of a call's body, under its deadline and the node's supervisor. */
 import type { TransactionContext } from "@khonsu/core";
+import { verifyReferences } from "@khonsu/core/tables";
 import type { TransactionHandle } from "@khonsu/core/transactions";
 import { tablesIn } from "../definition.ts";
 import { JobWriter } from "../jobs/job-writer.ts";
@@ -73,6 +74,9 @@ export class BodyRun implements AppCode {
       const jobs = call.jobs && new JobWriter(call.jobs, tx, call.definition.route, call.args);
       const context = { tables: tablesIn(tx, call.tables), tx, user: call.user, jobs };
       const result = await call.definition.run(context, args);
+      // An orphan fails this call, and not the commit that it shares with others (TB-22).
+      const verifying = verifyReferences(tx);
+      if (verifying instanceof Promise) await verifying;
       reply = withinLimit(resultReply(result), environment);
     } catch (thrown) {
       error = thrown;

@@ -31,6 +31,8 @@ export class CallScope implements BodyListener {
   readonly environment: Environment;
   /** Called before each operation. */
   guard: (() => void) | undefined = undefined;
+  /** Set once the call's references are being verified, which no further write may follow. */
+  hasReturned = false;
   /** Undefined while the body may use its handles. */
   #end: CallEnd | undefined = undefined;
   #call: Call | undefined = undefined;
@@ -69,9 +71,9 @@ export class CallScope implements BodyListener {
   /** @throws KhonsuError `KHONSU_TRANSACTION_CLOSED` once the call has ended */
   checkOpen(): void {
     this.guard?.();
-    if (this.#end === undefined) return;
+    if (this.#end === undefined && !this.hasReturned) return;
     // A chain of operations that the body did not await continues. Its own transaction may wait for that.
-    if (this.#end.kind === "returned") this.#end = EVICTED;
+    if (this.#end === undefined || this.#end.kind === "returned") this.#end = EVICTED;
     throw REVOKED;
   }
 

@@ -326,6 +326,7 @@ function partOn(transaction: ShardTransaction, key: Claim["key"], withReads: boo
     reads: reads.filter(isRead),
     ranges: ranges.filter((range) => withReads && overlaps(range, key)),
     rows: rows.filter(isRead),
+    guards: transaction.guards?.filter(isRead),
     writes: writes.filter((write) => overlaps(write.key, key)),
   };
 }

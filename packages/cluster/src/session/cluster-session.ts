@@ -18,7 +18,7 @@ export class ClusterSession {
   readonly #host: SessionHost;
 
   constructor(options: ClusterSessionOptions) {
-    this.#host = new SessionHost(options);
+    this.#host = new SessionHost(options, (body) => this.transact(body, { isolation: "repeatable-read" }));
   }
 
   /**
@@ -153,7 +153,7 @@ export class ClusterSession {
     batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
     options: UploadOptions = {},
   ): Promise<Upload> {
-    return uploadRows(this.#host, key, batches, options);
+    return uploadRows(this.#host, key, batches, options, (body) => this.transact(body));
   }
 
   /**

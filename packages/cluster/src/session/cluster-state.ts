@@ -4,11 +4,11 @@
  * committed there is no snapshot, and each read sees the newest version.
  */
 
-import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise } from "@khonsu/core";
+import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type TableRules } from "@khonsu/core";
 import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { doRowsFit, type HeapGuard, heapOfRows, RowList } from "@khonsu/core/tables";
+import { doRowsFit, type HeapGuard, heapOfRows, RowList, type TransactionRules } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
@@ -29,6 +29,7 @@ import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
 import { probeVersion, reportedFeatures, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
+import type { GuardLog } from "./rules/guard-log.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot, type ReadCheck } from "./snapshots/current-snapshot.ts";
@@ -78,6 +79,10 @@ export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   commit(state: ClusterState): Promise<CommitTimestamp>;
   /** Called when the transaction has been rolled back. */
   rolledBack(state: ClusterState): void;
+  /** As `knownRulesOf`. */
+  readonly knownRules: ReadonlyMap<string, TableRules>;
+  newRules(state: ClusterState): TransactionRules;
+  randomId(): number;
 }
 
 export interface ClusterStateOptions {
@@ -159,6 +164,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   prefetch: PrefetchedReads | undefined = undefined;
   /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */
   localTables: Map<string, object> | undefined = undefined;
+  /** Undefined until it writes a table that may have rules. */
+  guards: GuardLog | undefined = undefined;
+  #rules: TransactionRules | undefined = undefined;
   #options: ClusterStateOptions;
   /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
   readonly #checksReads: boolean;
@@ -640,6 +648,51 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   #reportedFeatures(key: string): ShardFeatures {
     return reportedFeatures(this.host.shards, this.host.shards.placement.shardOf(key));
+  }
+
+  get rules(): TransactionRules {
+    this.#rules ??= this.host.newRules(this);
+    return this.#rules;
+  }
+
+  /** Whether a write of the key has to read its definition first. */
+  mayHaveRules(key: string): boolean {
+    return (
+      this.host.knownRules.has(key) ||
+      this.guards?.tables.has(key) === true ||
+      this.#tables?.seen(key)?.definition?.rules !== undefined
+    );
+  }
+
+  /** Runs a write by the rules after the earlier operations. Later ones wait for it. */
+  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T> {
+    const { operations } = this;
+    if (!operations.isIdle)
+      return operations.modify(
+        async () => use(this.rules),
+        (result) => result,
+      );
+    const running = use(this.rules);
+    return running instanceof Promise
+      ? operations.modify(
+          () => running as Promise<T>,
+          (result) => result,
+        )
+      : running;
+  }
+
+  /**
+   * Makes a write after the earlier operations, by the rules if the table may have some by then.
+   *
+   * @returns a promise only for a table that may have rules already, so that a caller can handle a violation
+   */
+  writeBy(
+    key: string,
+    ruled: (rules: TransactionRules) => MaybePromise<void>,
+    plain: () => void,
+  ): MaybePromise<void> {
+    if (this.mayHaveRules(key)) return this.withRules(ruled);
+    return this.operations.write(() => (this.mayHaveRules(key) ? void this.withRules(ruled) : plain()));
   }
 
   get tables(): TableReads {

@@ -25,6 +25,7 @@ import {
 import { bindingOf, bindTable, silence } from "@khonsu/core/internal";
 import {
   type BoundOf,
+  checkRow,
   columnsIn,
   emptyTable,
   type IfUnknown,
@@ -229,7 +230,8 @@ export class ClusterTable<
   upsert(row: R | NewRow<R, Defaulted<X>>): void {
     this.#state.checkWritable(this.#scope);
     const type = this.#type?.storedType;
-    const check = (given: Row) => type && bindingOf(type, type.schema).cellsOfRow(given, this.#name);
+    const check = (given: Row) =>
+      type && checkRow(type, given, this.#name, this.#state.host.knownRules.get(this.#name));
     void this.#start((table, given) => table.upsert(given), row as Row, storedWholeRow, check);
   }
 
@@ -373,6 +375,12 @@ export class ClusterTable<
     let first: MissingRead | undefined;
     if (operations.isIdle) {
       const result = operation.attempt(() => this.#attempt(operation, this.#type, method, given));
+      // The rules may continue after the method has returned.
+      if (result instanceof Promise)
+        return operations.modify(
+          () => result as Promise<T>,
+          (value) => value,
+        );
       if (!(result instanceof MissingRead)) return result;
       first = result;
       silence(first.arrival);

@@ -1,3 +1,4 @@
+// biome-ignore-all lint/correctness/noVoidTypeReturn: the rules of a cluster return a promise
 /**
  * A transaction on a cluster. It has the same methods as in the embedded store, but its reads are
  * asynchronous. Its reads and writes stay in the client until the commit.
@@ -9,6 +10,7 @@ import {
   checkKey,
   type DefineOptions,
   KhonsuError,
+  type MaybePromise,
   type MergeOptions,
   type OpenTransaction,
   type Row,
@@ -16,54 +18,56 @@ import {
   type ScanOptions,
   type TableDescription,
   type TableOptions,
+  type TableRules,
   type WriteOptions,
 } from "@khonsu/core";
 import type { RecordBatch, Table } from "@khonsu/core/apache-arrow";
-import { checkCount, silence } from "@khonsu/core/internal";
+import { silence } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,
+  altersRules,
   BatchTable,
-  declaredTable,
   describeTable,
   type ListOptions,
   type LoadOptions,
   loadRows,
+  needsRules,
   ownRowType,
   type SomeRowType,
   strictDefineOf,
   type TableChange,
   type TableDefinition,
   type TableSummary,
-  withDefinition,
+  type TransactionRules,
+  wantedRulesOf,
 } from "@khonsu/core/tables";
-import {
-  checkExpectation,
-  mergePolicy,
-  rowPolicy,
-  scanPlan,
-  TransactionHandle,
-  upsertPolicy,
-} from "@khonsu/core/transactions";
+import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
 import { isPresent } from "./read-log.ts";
+import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
 import { listTables } from "./tables/list-tables.ts";
-import { ownMetadata, ownValue } from "./tables/own-metadata.ts";
+import { ownMetadata } from "./tables/own-metadata.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
 import { ownRowCount } from "./tables/shard-table.ts";
+import { declaredValue, putOf } from "./tables/whole-writes.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
-import { type Intent, mergeOf, replacesValue } from "./write-intent.ts";
+import { mergeOf, replacesValue } from "./write-intent.ts";
 
-/** Indexing this many rows takes some tens of milliseconds. */
-const CHECKED_ROWS_MAX = 16_384;
+interface DefinitionChange {
+  readonly change: TableChange;
+  /** Whether it needs the rules even if the table has none. */
+  readonly isOfRules: boolean;
+  ruled(rules: TransactionRules): MaybePromise<void>;
+}
 
 export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
   readonly #state: ClusterState;
@@ -215,7 +219,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#checkWritable(key);
-    this.#put(key, { kind: "put", value: toRecordBatch(batch) }, options);
+    return this.#put(key, toRecordBatch(batch), options);
   }
 
   /**
@@ -228,7 +232,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   delete(key: string, options?: WriteOptions): void {
     this.#checkWritable(key);
-    this.#put(key, { kind: "delete" }, options);
+    return this.#put(key, undefined, options);
   }
 
   /**
@@ -242,7 +246,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = mergePolicy(this.#state.policy, options);
-    queueRows(this.#state, key, toRecordBatch(rows), policy);
+    return queueRows(this.#state, key, toRecordBatch(rows), policy) as undefined;
   }
 
   /**
@@ -257,7 +261,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
     const policy = upsertPolicy(this.#state.policy, options);
-    queueRows(this.#state, key, toRecordBatch(rows), policy, policy.keyColumn);
+    return queueRows(this.#state, key, toRecordBatch(rows), policy, policy.keyColumn) as undefined;
   }
 
   /**
@@ -272,13 +276,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws the same errors as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed,
    * disposed of or lost
    */
-  load({ key, batch, sent }: Upload, options: LoadOptions = {}): void {
+  load(upload: Upload, options: LoadOptions = {}): void {
+    const { key, batch, sent } = upload;
     const state = this.#state;
     if (sent?.uploader.isEnded === true) throw uploadLost(false);
-    if (sent === undefined) {
-      loadRows(this, key, batch, options);
-      return;
-    }
+    if (sent === undefined) return loadRows(this, key, batch, options) as undefined;
     this.#checkWritable(key);
     state.operations.write(() => {
       const isMerged = options.mode === "append" || options.mode === "upsert";
@@ -290,11 +292,21 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
         throw new KhonsuError("KHONSU_INVALID_OPTION", message);
       }
     });
-    loadRows(this, key, batch, options);
-    state.operations.write(() => {
+    const noteUploaded = () => {
       state.writes.set({ ...state.writes.get(key)!, uploaded: sent });
       state.hasUploads = true;
-    });
+    };
+    const ruled = (rules: TransactionRules) =>
+      loadByRules(rules, key, batch, sent.checked, options).then(noteUploaded);
+    if (sent.checked !== undefined || options.definition?.rules !== undefined)
+      return state.withRules(ruled) as undefined;
+    return state.writeBy(key, ruled, () => {
+      loadRows(this.handleOf(state.scope), key, batch, options);
+      // Looking up the key of an upsert may just have shown rules, which then saw none of the rows.
+      state.operations.write(() =>
+        state.guards?.hasMetRules && state.guards.tables.has(key) ? refuseUnchecked(key) : noteUploaded(),
+      );
+    }) as undefined;
   }
 
   /** @internal */
@@ -303,17 +315,45 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     rows: RecordBatch,
     definition: TableDefinition | undefined,
     options?: WriteOptions,
-  ): void {
+    isRestore = false,
+  ): MaybePromise<void> {
     const state = this.#state;
-    this.delete(key, options);
+    this.#checkWritable(key);
     const batch = toRecordBatch(rows);
-    // SQL runs in a node, which must not stop to index a large table. The shard checks it in slices.
-    const declare = batch.numRows <= CHECKED_ROWS_MAX ? declaredTable : withDefinition;
-    const value = definition === undefined ? batch : declare(batch, definition, key);
-    const policy = mergePolicy(state.policy, options);
-    const put = () => state.setWrite(key, { kind: "put", value }, policy);
-    if (definition === undefined) state.operations.write(put);
-    else void state.operations.modify(() => requireDefinitions(state, key), put);
+    const ruled = (rules: TransactionRules) => rules.replaceTable(key, batch, definition, options, isRestore);
+    if (definition?.rules !== undefined || state.mayHaveRules(key)) return state.withRules(ruled);
+    const drop = putOf(state, key, undefined, options);
+    const put = putOf(state, key, declaredValue(key, batch, definition), options);
+    return state.writeBy(key, ruled, () => {
+      drop();
+      if (definition === undefined) put();
+      else void state.operations.modify(() => requireDefinitions(state, key), put);
+    });
+  }
+
+  /** @internal */
+  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T> {
+    this.#state.checkWritable(this.#scope);
+    return this.#state.withRules(use);
+  }
+
+  /** @internal */
+  verifyReferences(skipsDeferred: boolean): MaybePromise<void> {
+    const state = this.#state;
+    if (state.guards === undefined && state.operations.isIdle) return undefined;
+    state.checkUsable(this.#scope);
+    const verify = () => (state.guards === undefined ? undefined : state.rules.verify(skipsDeferred));
+    return state.operations.isIdle
+      ? state.withRules(verify)
+      : state.operations.modify(
+          async () => verify(),
+          () => {},
+        );
+  }
+
+  /** @internal */
+  knownRules(key: string): TableRules | undefined {
+    return this.#state.host.knownRules.get(key);
   }
 
   /** @internal */
@@ -386,7 +426,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     type: RowType<R, K, Key, I> | TableOptions,
     options?: DefineOptions,
   ): Promise<void> {
-    return this.#changeDefinition(key, () => strictDefineOf(type, options));
+    return this.#changeDefinition(key, () => {
+      const [change, wanted] = [
+        strictDefineOf(type, options),
+        wantedRulesOf(type as SomeRowType | TableOptions),
+      ];
+      return { change, isOfRules: wanted !== undefined, ruled: (rules) => rules.define(key, change, wanted) };
+    });
   }
 
   /**
@@ -399,7 +445,11 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    * @throws the same errors as `defineTable`
    */
   override alterTable(key: string, options: AlterOptions): Promise<void> {
-    return this.#changeDefinition(key, () => alterOf(options));
+    return this.#changeDefinition(key, () => {
+      const change = alterOf(options);
+      const given = structuredClone(options);
+      return { change, isOfRules: altersRules(given), ruled: (rules) => rules.alter(key, given) };
+    });
   }
 
   /**
@@ -436,15 +486,19 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return new BatchTable(this, key, shardBatches(state, this.#scope, key));
   }
 
-  #changeDefinition(key: string, changeOf: () => TableChange): Promise<void> {
+  #changeDefinition(key: string, changeOf: () => DefinitionChange): Promise<void> {
     const state = this.#state;
     return state.startWrite(this.#scope, () => {
       checkKey(key);
-      const change = changeOf();
-      return state.operations.modify(
-        () => prepareDefinition(state, key, change),
-        (apply) => state.tables.checking(key, apply),
-      );
+      const { change, isOfRules, ruled } = changeOf();
+      const prepare = async () => {
+        await requireDefinitions(state, key);
+        const metadata = await ownMetadata(state, key);
+        if (!isOfRules && !needsRules(metadata)) return prepareDefinition(state, key, change, metadata);
+        await ruled(state.rules);
+        return () => {};
+      };
+      return state.operations.modify(prepare, (apply) => state.tables.checking(key, apply));
     });
   }
 
@@ -468,8 +522,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       const result = fn(value && toBatch(value));
       // The scope of this handle may have ended, if the update was not awaited.
       const handle = this.handleOf(state.scope);
-      if (result === undefined) handle.delete(key, given);
-      else handle.write(key, result, given);
+      return result === undefined ? handle.delete(key, given) : handle.write(key, result, given);
     };
     return state.startWrite(this.#scope, () => state.operations.modify(() => state.value(key), apply));
   }
@@ -579,26 +632,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     checkKey(key);
   }
 
-  #put(key: string, intent: Intent, options: WriteOptions | undefined): void {
-    if (options !== undefined) checkExpectation(options);
-    const { ifVersion, ifAbsent } = options ?? {};
-    const given = ifVersion ?? (ifAbsent === true ? 0 : undefined);
-    // The encoding would round any other number, or make an entry that cannot be decoded.
-    const expected =
-      given === undefined ? given : (checkCount("ifVersion", Number(given)) as CommitTimestamp);
+  #put(key: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void {
     const state = this.#state;
-    const policy = mergePolicy(state.policy, options);
-    state.operations.write(() => {
-      // The shard applies the committed definition. One that the transaction has changed is sent with the
-      // rows.
-      const isRedefined = intent.kind === "put" && state.writes.get(key)?.ownsDefinition === true;
-      state.setWrite(
-        key,
-        isRedefined ? { kind: "put", value: ownValue(state, key, intent.value) } : intent,
-        policy,
-        { expected, isContinued: false },
-      );
-    });
+    const put = putOf(state, key, rows, options);
+    const given = options && { ...options };
+    if (rows !== undefined && state.tables.hasSeen(key) && needsRules(state.tables.seen(key), rows))
+      return state.withRules((rules) => rules.put(key, rows, given)) as undefined;
+    return state.writeBy(key, (rules) => rules.put(key, rows, given), put) as undefined;
   }
 
   async #read<T>(key: string, convert: (value: StoredValue | undefined) => T): Promise<T> {

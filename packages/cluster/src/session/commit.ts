@@ -117,6 +117,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   const { runtime } = tx.host;
   let deadline: number | undefined;
   let namesViolations = false;
+  if (tx.guards !== undefined) await verifyReferences(tx);
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;
     await validatePeeks(tx);
@@ -196,6 +197,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     tx.refusal = refusal?.kind === "conflict" || refusal?.kind === "busy" ? refusal.kind : undefined;
     if (refusal?.kind === "unmergeable") {
       const { code, index, key, value } = refusal;
+      if (code === "KHONSU_STORAGE_FORMAT") throw await otherRules(tx, key, id);
       const hasUncheckedLookups = tx.isolation !== "serializable" && index !== undefined;
       if (requests.size > 1 || hasUncheckedLookups) await confirmRefusal(tx, refusal);
       if (index !== undefined) {
@@ -214,6 +216,30 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
     }
     if (!isResolved) throw toError(id, result);
   }
+}
+
+/** TB-22. A violation stands only if the reads that have shown it are current. */
+async function verifyReferences(tx: ClusterState): Promise<void> {
+  try {
+    await tx.rules.verify(false);
+  } catch (error) {
+    if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx);
+    throw error;
+  } finally {
+    tx.localTables = undefined;
+  }
+}
+
+/** TB-19: the table has rules that the transaction has not applied. The next attempt knows them. */
+async function otherRules(
+  tx: ClusterState,
+  key: string,
+  transactionId: TransactionId,
+): Promise<ClusterError> {
+  tx.observe(await tx.tables.learnRules(key));
+  const message = `Cannot commit: the rules of ${JSON.stringify(key)} are new to this client. Run the transaction again`;
+  const conflicts = [{ kind: "write-write", key }] as const;
+  return new ClusterError("KHONSU_WRITE_CONFLICT", message, { retryable: true, transactionId, conflicts });
 }
 
 /** A client that stops waiting while no request is pending reports that nothing was applied. */

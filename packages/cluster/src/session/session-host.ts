@@ -3,8 +3,9 @@
  * the session's position.
  */
 
-import type { Runtime, TransactionOptions } from "@khonsu/core";
+import { isKhonsuError, type Runtime, type TableRules, type TransactionOptions } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
+import { type OwnCommit, TransactionRules } from "@khonsu/core/tables";
 import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import type { MemoryEstimate, ReadTime } from "../ports/messages.ts";
@@ -16,6 +17,8 @@ import { type ClusterHost, ClusterState, type Consistency } from "./cluster-stat
 import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
+import { ClusterRuleStore } from "./rules/cluster-rules.ts";
+import { knownRulesOf } from "./rules/known-rules.ts";
 import { SeenTimes } from "./seen-times.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
 import { TransactionStart } from "./snapshots/transaction-start.ts";
@@ -90,11 +93,14 @@ export class SessionHost implements ClusterHost {
   /** The largest timestamp that this session has seen. */
   observed = BEFORE_ANY;
   readonly seen = new SeenTimes();
+  readonly knownRules: ReadonlyMap<string, TableRules>;
+  readonly #reserve: OwnCommit;
   readonly #name: string;
   readonly #hasMemoryFor: ClusterSessionOptions["hasMemoryFor"];
   #transactions = 0;
 
-  constructor(options: ClusterSessionOptions) {
+  /** @param transact runs a transaction of this session */
+  constructor(options: ClusterSessionOptions, transact: (body: Parameters<OwnCommit>[0]) => Promise<number>) {
     const { shards, coordinator, clock, runtime, turnBoard, advisoryLocks = turnBoard, connection } = options;
     this.connection = connection;
     this.shards = shards;
@@ -104,6 +110,12 @@ export class SessionHost implements ClusterHost {
     this.advisoryLocks = advisoryLocks ?? new AdvisoryLockTable();
     this.#name = this.randomId().toString(36);
     this.#hasMemoryFor = options.hasMemoryFor;
+    this.knownRules = knownRulesOf(shards);
+    this.#reserve = (body) => transact(body).catch((error) => Promise.reject(reservationFailure(error)));
+  }
+
+  newRules(state: ClusterState): TransactionRules {
+    return new TransactionRules(new ClusterRuleStore(state, this.#reserve));
   }
 
   checkHeap(heapBytes: number): void {
@@ -223,6 +235,15 @@ export class SessionHost implements ClusterHost {
     state.runRollbackHooks(0);
     return error;
   }
+}
+
+/**
+ * A lost block only leaves a gap, so the transaction that needs a value is not in doubt, and may run again.
+ */
+function reservationFailure(cause: unknown): unknown {
+  if (!isUnknownOutcome(cause) && !isKhonsuError(cause, "KHONSU_RETRIES_EXHAUSTED")) return cause;
+  const message = "Cannot reserve values of a sequence; nothing was applied";
+  return new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
 }
 
 function isUnknownOutcome(error: unknown): boolean {

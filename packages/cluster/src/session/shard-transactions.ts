@@ -58,6 +58,8 @@ export async function shardTransactions(
   const isSerializable = tx.isolation === "serializable";
   const byShard = new Map<number, WriteIntent[]>();
   for (const shard of isSerializable ? tx.reads.shards() : []) byShard.set(shard, []);
+  const guards = tx.guards && Map.groupBy(tx.guards.sent, ({ key }) => placement.shardOf(key));
+  if (guards !== undefined) for (const shard of guards.keys()) byShard.set(shard, []);
   for (const intent of tx.writes.entries) {
     const shard = placement.shardOf(intent.key);
     const intents = byShard.get(shard);
@@ -89,7 +91,7 @@ export async function shardTransactions(
     const rows = tx.reads.rowsOf(shard);
     // Other transactions keep the encoding that every release reads.
     const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
-    requests.set(shard, {
+    const request: ShardTransaction = {
       isolation: tx.isolation,
       snapshot,
       proposed,
@@ -106,7 +108,8 @@ export async function shardTransactions(
         : [],
       epoch: keys?.epochOf(shard),
       supportsTables: reportedFeatures(shards, shard).tables && !isPlain ? true : undefined,
-    });
+    };
+    requests.set(shard, guards?.has(shard) ? { ...request, guards: guards.get(shard) } : request);
   }
   return requests;
 }

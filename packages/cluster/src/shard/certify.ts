@@ -12,7 +12,7 @@ import { decideConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { finish, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../protobuf/codec.ts";
-import { TABLES_VERSION, WIDENING_VERSION } from "./feature-versions.ts";
+import { GUARDS_VERSION, TABLES_VERSION, WIDENING_VERSION } from "./feature-versions.ts";
 import { footprintOf } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
@@ -23,6 +23,7 @@ import { withOwnKey } from "./tables/own-key.ts";
 import { hasUnfitRecord } from "./tables/partial-records.ts";
 import { isLargeChange, LARGE_BYTES, precomputed, precomputing } from "./tables/precomputed.ts";
 import { hasRoomForAll } from "./tables/prepared-rows.ts";
+import { tableWithBrokenGuard, tableWithOtherRules } from "./tables/rule-guards.ts";
 import {
   fittingChanges,
   merged,
@@ -104,6 +105,8 @@ export function certify(transaction: ShardTransaction, context: CertifyContext):
 
 /** Checks TX-5 and TX-6. */
 export function resolveConflicts(transaction: ShardTransaction, context: CertifyContext): Resolved | Refusal {
+  const broken = context.featureVersion >= GUARDS_VERSION ? brokenGuard(transaction, context) : undefined;
+  if (broken !== undefined) return broken;
   const outdated = transaction.isolation === "serializable" ? outdatedRead(transaction, context) : undefined;
   if (outdated !== undefined) return outdated;
   const conflicts: string[] = [];
@@ -125,6 +128,14 @@ export function resolveConflicts(transaction: ShardTransaction, context: Certify
     conflicts.push(write.key);
   }
   return { conflicts, dropped };
+}
+
+/** TB-19, TB-23. Released clients know the first refusal, and do not retry after it. */
+function brokenGuard(transaction: ShardTransaction, context: CertifyContext): Refusal | undefined {
+  const redefined = tableWithOtherRules(transaction, context.versions);
+  if (redefined !== undefined) return { kind: "unmergeable", key: redefined, code: "KHONSU_STORAGE_FORMAT" };
+  const changed = tableWithBrokenGuard(transaction, context.versions);
+  return changed === undefined ? undefined : conflict("read-write", changed, context);
 }
 
 function obstacleTo(

@@ -78,5 +78,8 @@ export const PARTIAL_RECORDS_VERSION = EARLIER_COMMITS_VERSION;
 /** The feature version from which a checkpoint may store the newest rows of a table (TX-69). */
 export const SAVED_TABLES_VERSION = EARLIER_COMMITS_VERSION;
 
+/** The feature version from which a table may have rules, and a transaction the guards for them (TB-23). */
+export const GUARDS_VERSION = EARLIER_COMMITS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = EARLIER_COMMITS_VERSION;

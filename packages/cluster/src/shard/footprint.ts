@@ -12,7 +12,7 @@ import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
 import { completedRows, uniqueLocks } from "./tables/unique-locks.ts";
-import type { RowsRead, ShardTransaction } from "./transaction.ts";
+import type { RowsRead, RowsStep, ShardTransaction } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 import type { Versions } from "./versions.ts";
 
@@ -41,6 +41,8 @@ export interface IndexRead {
   readonly key: string;
   /** A result of `encodeQuery`. */
   readonly query: string;
+  /** Whether the reader needs only that the range keeps a row (TB-23). */
+  readonly isParent?: boolean;
 }
 
 /** A change of more rows and unique values affects every range, so that a test of a range stays cheap. */
@@ -49,7 +51,7 @@ const TESTED_NAMES_MAX = 4096;
 type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
 
 export function footprintOf(
-  { writes: given, ...read }: Reads & Pick<ShardTransaction, "writes">,
+  { writes: given, guards, ...read }: Reads & Pick<ShardTransaction, "guards" | "writes">,
   versions: Versions,
 ): LockFootprint {
   const written = given.map((write) => withOwnKey(write, versions));
@@ -64,13 +66,23 @@ export function footprintOf(
     rowWrites.push({ key, name: undefined });
     for (const name of names) rowWrites.push({ key, name });
   }
-  const affects = ({ key, query }: IndexRead): boolean => {
+  const affects = (read: IndexRead): boolean => {
+    const { key } = read;
     if (rowWrites.length > TESTED_NAMES_MAX) return true;
     const { operation } = written.find((write) => write.key === key)!;
-    return affectsRange(versions.newest(key)!.value!, key, operation as RowsOperation, query);
+    return affectsRange(versions.newest(key)!.value!, operation as RowsOperation, read);
   };
   const indexReads: IndexRead[] = [];
-  const rows = read.rows?.map((each): RowsRead => {
+  let rowsRead = read.rows;
+  for (const { key, parents, ranges } of guards ?? []) {
+    const keyColumn = versions.newest(key)?.value?.keyColumn ?? "";
+    rowsRead = [
+      ...(rowsRead ?? []),
+      ...["", ...ranges].map((query) => ({ key, keyColumn, rows: [], query })),
+    ];
+    for (const query of parents) indexReads.push({ key, query, isParent: true });
+  }
+  const rows = rowsRead?.map((each): RowsRead => {
     const { key, query = "" } = each;
     const table = versions.newest(key)?.value;
     if (query === "" || table?.definition === undefined) return each;
@@ -129,16 +141,23 @@ function hasNames(versions: Versions, key: string, keyColumn: string): boolean {
  *
  * @param value a declared table, whose key is that of the operation
  */
-function affectsRange(value: ShardValue, key: string, operation: RowsOperation, query: string): boolean {
+function affectsRange(
+  value: ShardValue,
+  operation: RowsOperation,
+  { key, query, isParent }: IndexRead,
+): boolean {
   const { keyColumn, steps } = operation;
   const table = value.decode() as Rows;
   try {
     const range = decodeQuery(query);
-    return steps.some((step) => {
-      if (hasRowInRange(table, keysOfChange({ ...step, keyColumn }), range, key)) return true;
+    const changesRow = (step: RowsStep) =>
+      hasRowInRange(table, keysOfChange({ ...step, keyColumn }), range, key);
+    const putsRow = (step: RowsStep) => {
       const rows = completedRows(table, key, keyColumn, step);
       return rows !== undefined && hasAddedRowInRange(table, rows, range, key);
-    });
+    };
+    if (isParent === true) return steps.some(changesRow) && !steps.some(putsRow);
+    return steps.some((step) => changesRow(step) || putsRow(step));
   } catch (error) {
     // A conflict may drop the rows that do not match the table, and keep the others.
     if (isKhonsuError(error)) return true;

@@ -234,7 +234,7 @@ export function conflictingRows(
  * Undefined: the table was changed after that version and below the GC threshold, where replicas may have
  * purged the changes.
  */
-function sinceVersion(
+export function sinceVersion(
   versions: Versions,
   key: string,
   version: VersionIdentity,

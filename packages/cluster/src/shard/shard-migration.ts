@@ -148,15 +148,16 @@ export class ShardMigration {
 
   /** Whether keys of the transaction are about to be handed over. A range may contain such keys. */
   isClosedTo({
+    guards = [],
     ranges,
     reads,
     rows = [],
     writes,
-  }: Pick<ShardTransaction, "ranges" | "reads" | "rows" | "writes">): boolean {
+  }: Pick<ShardTransaction, "guards" | "ranges" | "reads" | "rows" | "writes">): boolean {
     const closed = this.#closed;
     if (closed === undefined) return false;
     const isClosed = ({ key }: { readonly key: string }) => isWithin(closed.spans, closed.keys.hashOf(key));
-    return ranges.length > 0 || [reads, rows, writes].some((list) => list.some(isClosed));
+    return ranges.length > 0 || [guards, reads, rows, writes].some((list) => list.some(isClosed));
   }
 
   /** SH-11: whether this attempt, or a later one of this or a later migration, was withdrawn. */

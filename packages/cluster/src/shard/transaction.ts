@@ -8,6 +8,7 @@ import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { isStrictChange, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import {
+  GUARDS_VERSION,
   MERGE_VERSION,
   MIXED_ROWS_VERSION,
   NULLABILITY_VERSION,
@@ -162,7 +163,8 @@ export function changesDefinition({ operation }: Write): boolean {
 
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
-  const { writes } = transaction;
+  const { guards, writes } = transaction;
+  if (guards !== undefined) return GUARDS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
   if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.hasShortSchema))) return SHORT_SCHEMA_VERSION;
@@ -221,6 +223,19 @@ export interface UploadReference {
   readonly payloads: readonly { readonly position: number; readonly parts: number }[];
 }
 
+/** What the rules of tables have relied on in one table. It is certified at every isolation level (TB-23). */
+export interface RuleGuard {
+  readonly key: string;
+  /** The result of `hashOfRules` for the definition under which the transaction has checked its writes. */
+  readonly definition: number;
+  /** The version of the table in which `ranges` were read. Undefined: the one at the snapshot. */
+  readonly since?: VersionIdentity | undefined;
+  /** Queries as in `RowsRead`, whose results must be unchanged. */
+  readonly ranges: readonly string[];
+  /** Queries for values of unique indexes, each of which must find a row. */
+  readonly parents: readonly string[];
+}
+
 export interface ShardTransaction {
   readonly isolation: IsolationLevel;
   /** At or below every read. Under read committed, the time at which the transaction began. */
@@ -250,6 +265,8 @@ export interface ShardTransaction {
   readonly supportsTables?: boolean | undefined;
   /** The payloads that they carry are empty in `writes`. Undefined: none. */
   readonly uploads?: readonly UploadReference[] | undefined;
+  /** From `GUARDS_VERSION` on. Sorted by key, without duplicates. Undefined: none. */
+  readonly guards?: readonly RuleGuard[] | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

@@ -11,6 +11,7 @@ import {
 } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
+import { fromStored } from "../row-codec/column-types.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
 import { nullIn } from "../row-codec/row-binding.ts";
@@ -141,6 +142,31 @@ export class CellBinding {
     }
     for (; next < names.length; next++) this.#convert(cells, next, (row as Row)[names[next]!], table);
     return cells;
+  }
+
+  /** Like `cellsOfRow`. A column that may be omitted has no cell if its value is undefined. */
+  cellsOfGiven(row: object, table: string, mayOmit: readonly boolean[]): Cells {
+    const names = this.#names;
+    const cells = this.#noCells.slice();
+    this.type.checkNames(row);
+    for (let number = 0; number < names.length; number++) {
+      const value = (row as Row)[names[number]!];
+      if (value !== undefined || !mayOmit[number]) this.#convert(cells, number, value, table);
+    }
+    return cells;
+  }
+
+  /** The key of a row, as a program gives it. */
+  givenKeyOf(cells: Cells): unknown {
+    const numbers = this.#keyNumbers;
+    return this.type.isKeyArray
+      ? numbers.map((number) => this.#givenValue(number, cells))
+      : this.#givenValue(numbers[0]!, cells);
+  }
+
+  #givenValue(number: number, cells: Cells): unknown {
+    const value = this.#converters[number]!.toValue(cells[this.#positions[number]!]!);
+    return fromStored(this.type.givenTypes?.[number], value);
   }
 
   /** The cells that an `update` assigns. @throws KhonsuError as `cellsOfRow`, and for another key */

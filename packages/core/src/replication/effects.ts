@@ -99,7 +99,7 @@ export function holdAfterRecords(effects: readonly Entry[], others: readonly Ent
 
 /** False only if the effects change rows that a transaction has neither read nor written (TH-15). */
 export function mayConflict(state: TransactionState, effects: readonly Entry[]): boolean {
-  if (state.hasWholeWrites) return true;
+  if (state.hasWholeWrites || state.rules !== undefined) return true;
   for (let i = 0; i < effects.length; i++) {
     const record = effects[i]!.rows as TableWrite | undefined;
     if (record === undefined) return true;

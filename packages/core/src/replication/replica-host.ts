@@ -9,6 +9,7 @@ import { KhonsuError } from "../errors.ts";
 import type { ActiveTransaction } from "../isolation/open-transactions.ts";
 import { type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import { commitWithinResolver } from "../isolation/write-set.ts";
+import { certifyRules } from "../store/embedded-rules.ts";
 import { StoreHost } from "../store/store.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
@@ -93,6 +94,7 @@ export abstract class ReplicaHost extends StoreHost {
 
   /** Runs all checks of a commit against the current state, and installs nothing. It may be repeated. */
   protected certify(state: TransactionState): void {
+    if (this.hasDefinitions && this.manager.lastCommit > state.active.snapshotAt) certifyRules(state);
     const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
     this.manager.certify(state.active, state.writes.entries, finish);
     this.#mayHaveConflict = false;

@@ -2,7 +2,7 @@
  * Rows of a table as batches with their exact bits, for SQL. Reads and writes conflict by row, as those of
  * `tx.table` do, and the same code runs in every kind of store.
  */
-import type { RecordBatch, Schema } from "apache-arrow";
+import type { Data, RecordBatch, Schema } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
@@ -25,6 +25,7 @@ import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
+import type { BatchChanges, RuledTransaction } from "./rule-keeper.ts";
 import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
@@ -55,15 +56,6 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
   /** Calls `writeRows`. @param schema the columns of the table if the key is absent */
   write(keyColumn: string, schema: Schema, changes: BatchChanges): void;
-}
-
-/** @internal */
-export interface BatchChanges {
-  readonly deleted: readonly KeyValue[];
-  readonly puts: RecordBatch;
-  /** Whether the rows may lack columns, which then keep their values. */
-  readonly isPartial: boolean;
-  readonly isInsert: (key: KeyValue | null) => boolean;
 }
 
 /**
@@ -119,17 +111,15 @@ export function batchTableOf(tx: TransactionContext, key: string): BatchTable | 
   return (tx as { batchTable?(key: string): BatchTable }).batchTable?.(key);
 }
 
+type WritingTransaction = Pick<TransactionContext, "append" | "upsert"> & Pick<RuledTransaction, "withRules">;
+
 /** @internal */
 export class BatchTable {
-  readonly #tx: Pick<TransactionContext, "append" | "upsert" | "write">;
+  readonly #tx: WritingTransaction;
   readonly #name: string;
   readonly #access: BatchAccess;
 
-  constructor(
-    tx: Pick<TransactionContext, "append" | "upsert" | "write">,
-    name: string,
-    access: BatchAccess,
-  ) {
+  constructor(tx: WritingTransaction, name: string, access: BatchAccess) {
     this.#tx = tx;
     this.#name = name;
     this.#access = access;
@@ -183,6 +173,29 @@ export class BatchTable {
    */
   verify(): MaybePromise<void> {
     return this.#access.verify();
+  }
+
+  /** The first of `count` consecutive values from the sequence of a column. */
+  async nextValues(column: string, count: number): Promise<number> {
+    return this.#tx.withRules((rules) => rules.nextValues(this.#name, column, count));
+  }
+
+  /** A column with the defaults of `count` new rows. */
+  async generate(column: string, count: number): Promise<Data> {
+    return this.#tx.withRules((rules) => rules.generate(this.#name, column, count));
+  }
+
+  /**
+   * Replaces the columns, the rows and the primary key, and keeps the rest of the definition. Nothing
+   * cascades, and all rules are verified.
+   */
+  rewrite(rows: RecordBatch, key: readonly string[]): MaybePromise<void> {
+    return this.#tx.withRules((rules) => rules.rewrite(this.#name, toRecordBatch(rows), key));
+  }
+
+  /** Moves the table to an absent key, and updates the rules that name it. */
+  rename(to: string): MaybePromise<void> {
+    return this.#tx.withRules((rules) => rules.rename(this.#name, to));
   }
 
   /** The rows that equal a row of `values` in the columns of a unique index. The table must have a key. */
@@ -244,7 +257,9 @@ export class BatchTable {
   }
 
   /**
-   * Replaces rows that the transaction has read with new rows, as one operation (TB-7).
+   * Replaces rows that the transaction has read with new rows, as one operation (TB-7). For the rules, each
+   * row of `before` becomes the row of `after` at its position. The rows are deleted only if `after` is
+   * empty.
    *
    * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
    * @param before complete rows, none with a null key
@@ -283,7 +298,19 @@ export class BatchTable {
     const [access, tx] = [this.#access, this.#tx];
     const write = (some: readonly KeyValue[], added: RecordBatch) =>
       access.write(keyColumn, rows.schema, { deleted: some, puts: added, isPartial: true, isInsert });
-    await apply({ key: name, rows: { keyColumn, keys: allKeys } }, function* () {
+    const overwritten = { key: name, rows: { keyColumn, keys: allKeys } };
+    if (metadata.definition?.rules !== undefined) {
+      if (isLarge) noteUniqueKeys(rows, keyColumn);
+      const changes = { deleted, puts, isPartial: true, isInsert };
+      let replacing: unknown;
+      await apply(overwritten, function* () {
+        replacing = tx.withRules((rules) => rules.replaceRows(name, old, rows, changes));
+        yield;
+      });
+      await replacing;
+      return;
+    }
+    await apply(overwritten, function* () {
       let start = 0;
       for (; start + STEP_ROWS < deleted.length; start += STEP_ROWS) {
         write(deleted.slice(start, start + STEP_ROWS), none());

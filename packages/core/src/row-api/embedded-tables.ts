@@ -25,6 +25,7 @@ import { changeDefinition } from "./definition-writes.ts";
 import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
+import type { RuleKeeper } from "./rule-keeper.ts";
 import type { TableSource } from "./table-access.ts";
 import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 
@@ -34,12 +35,22 @@ export const EMBEDDED_TABLES: TableSource<TransactionState> = {
     const value = state.host.hasDefinitions ? definingValue(state, name) : undefined;
     return value instanceof Table && value.definition !== undefined ? value : undefined;
   },
-  define: changeDefinition,
+  define(state, name, change, rules) {
+    if (rules === undefined) changeDefinition(state, name, change);
+    else rulesOf(state).define(name, change, rules);
+  },
+  rules: rulesOf,
   batches(state, scope, name) {
     const contents = readContents(state, scope, name);
     return contents && batchesOfContents(contents);
   },
 };
+
+/** Its methods return no promises. */
+export function rulesOf(state: TransactionState): RuleKeeper {
+  state.rules ??= state.host.newRules(state);
+  return state.rules as RuleKeeper;
+}
 
 /** The columns and the key that a value has for the transaction. It reads rows only if they decide these. */
 export function readMetadata(state: TransactionState, name: string): TableMetadata | undefined {

@@ -1,3 +1,4 @@
+// biome-ignore-all lint/correctness/noVoidTypeReturn: the rules of a cluster return a promise
 /**
  * Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. The
  * client of a cluster calls them too, and again if a read was missing, so each does all its reads first.
@@ -19,11 +20,13 @@ import type {
   Unchecked,
 } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
+import type { TableRules } from "../row-codec/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
-import { defineOf } from "../table/table-change.ts";
+import { defineOf, SQL_DEFAULT } from "../table/table-change.ts";
 import type { ConflictPolicy, RowPolicy } from "../transaction/conflict-policy.ts";
 import { mergePolicy } from "../transaction/options.ts";
+import { andThen } from "../transaction/promise.ts";
 import type {
   IndexContext,
   Inserted,
@@ -39,6 +42,7 @@ import type {
 import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
 import { columnsIn } from "./range-query.ts";
+import type { RuleKeeper } from "./rule-keeper.ts";
 import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 
@@ -171,6 +175,8 @@ export class KeyedTable<
     const open = this.#openToAdd(row);
     const { table } = open;
     const binding = this.#bind(open);
+    if (this.#addsByRules(open, binding))
+      return this.#rules().insert(table, binding, row, this.#policy) as Inserted<K, Key, X>;
     const pending = this.#pendingOf(open, binding, row);
     if (open.find(pending.key!, true) !== undefined)
       throw constraintViolated(
@@ -201,6 +207,8 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#openToAdd(row);
     const binding = this.#bind(open);
+    if (this.#addsByRules(open, binding))
+      return this.#rules().upsert(open.table, binding, row, this.#policy) as undefined;
     const pending = this.#pendingOf(open, binding, row);
     // Only a refusal reads the row. A read would move the baseline of the write (IS-4).
     if (
@@ -227,6 +235,8 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#opened();
     const binding = this.#bind(open);
+    if (open.hasRules)
+      return this.#rules().update(open.table, binding, key, changes, this.#policy) as boolean;
     let cells: Cells;
     try {
       cells = binding.cellsOfChanges(changes, key, this.#name);
@@ -258,7 +268,7 @@ export class KeyedTable<
    */
   delete(key: Key): void {
     this.#state.checkWritable(this.#scope);
-    this.#delete(this.#bind(this.#opened()).keyOf(key), undefined);
+    return this.#delete(this.#bind(this.#opened()).keyOf(key), undefined);
   }
 
   /**
@@ -329,8 +339,20 @@ export class KeyedTable<
     const open = this.#opened();
     if (!this.#type.isDeclaring || open.table.definition !== undefined) return open;
     // A row that is refused must not declare the table.
-    bindingOf(this.#type, this.#type.schema).cellsOfRow(row, this.#name);
+    checkRow(this.#type, row, this.#name);
     return this.#declare(open) ? this.#opened() : open;
+  }
+
+  /** The rules also supply the defaults that only the row type or SQL has. */
+  #addsByRules(open: TableAccess, { missingField }: CellBinding): boolean {
+    if (open.hasRules) return true;
+    const mayHaveDefault = this.#type.rules !== undefined || missingField?.metadata.has(SQL_DEFAULT) === true;
+    return mayHaveDefault && open.table.definition !== undefined;
+  }
+
+  /** In a cluster its methods may return promises, which those of this class pass on to `ClusterTable`. */
+  #rules(): RuleKeeper {
+    return this.#source.rules(this.#state);
   }
 
   /** The indexes of a declared table serve a row type with another key too. */
@@ -370,16 +392,26 @@ export class KeyedTable<
     const open = this.#ranges();
     const selected = rowsIn(open, this.#type, index, range);
     open.heap?.checkHeap(selected.length * HEAP_BYTES.deletion);
+    if (open.hasRules && selected.length > 0) {
+      const cells = selected.map((found) => cellsOf(open.table, found));
+      const deleting = this.#rules().deleteFound(open.table, this.#bind(open), cells, this.#policy);
+      return andThen(deleting, () => cells.length) as number;
+    }
     const rows = selected.map((found) => ({ key: keyOf(open.table, found), found }));
     const keyed = rows.filter(({ key }) => key !== null);
+    // The row type may bring rules.
+    if (this.#type.rules !== undefined && keyed.length > 0 && this.#declare(open))
+      return this.#deleteRange(index, range);
     for (const { key, found } of keyed) this.#delete(key!, this.#opened() === open ? found : undefined);
     return keyed.length;
   }
 
   #delete(key: KeyValue, found: Found | undefined): void {
     const open = this.#opened();
+    if (open.hasRules)
+      return this.#rules().delete(open.table, this.#bind(open), key, this.#policy) as undefined;
     if (!open.exists) open.noteRead();
-    else if (this.#declare(open)) this.#delete(key, undefined);
+    else if (this.#declare(open)) return this.#delete(key, undefined);
     else
       this.#writeUnread(open, new PendingRow(key, undefined, open.rowIdOf(found), this.#policy.onConflict));
   }
@@ -394,9 +426,28 @@ export class KeyedTable<
   #declare({ table }: TableAccess): boolean {
     if (!this.#type.isDeclaring || table.definition !== undefined) return false;
     if (this.#source.declared(this.#state, this.#name) !== undefined) return false;
-    this.#source.define(this.#state, this.#name, { ...defineOf(this.#type), isImplicit: true });
+    this.#source.define(
+      this.#state,
+      this.#name,
+      { ...defineOf(this.#type), isImplicit: true },
+      this.#type.rules,
+    );
     return true;
   }
+}
+
+/** @throws KhonsuError `KHONSU_INVALID_BATCH` unless the row suits its row type @internal */
+export function checkRow(type: SomeRowType, row: object, table: string, stored?: TableRules): void {
+  const binding = bindingOf(type, type.schema);
+  const defaults =
+    type.rules === undefined ? stored?.defaults : [...type.rules.defaults, ...(stored?.defaults ?? [])];
+  if (defaults === undefined) binding.cellsOfRow(row, table);
+  else
+    binding.cellsOfGiven(
+      row,
+      table,
+      type.schema.names.map((name) => defaults.some(({ column }) => column === name)),
+    );
 }
 
 /** The policy for changes of single rows. @internal */

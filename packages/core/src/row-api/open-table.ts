@@ -142,6 +142,10 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return isTableBy(this.below, this.keyColumn) || this.buffer?.rows.findLast(hasEffect) !== undefined;
   }
 
+  get hasRules(): boolean {
+    return this.table.definition?.rules !== undefined;
+  }
+
   get writesWholeRows(): boolean {
     return this.state.active.isReadCommitted;
   }

@@ -5,10 +5,12 @@ import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { TableRules } from "../row-codec/rules.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { Define } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { HeapGuard } from "./heap-use.ts";
+import type { RuleKeeper } from "./rule-keeper.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 /**
@@ -25,6 +27,8 @@ export interface TableAccess {
   readonly exists: boolean;
   /** False once the table has to be opened again. */
   readonly isCurrent: boolean;
+  /** Whether the table is known to have rules. */
+  readonly hasRules: boolean;
   /** Whether an update writes all columns of its row type. */
   readonly writesWholeRows: boolean;
   /** Records a read of the definition, which each other read includes. */
@@ -63,7 +67,9 @@ export interface TableSource<S extends UsableState = UsableState> {
   open(state: S, name: string, keyColumn: string, schema: Schema): TableAccess;
   /** Undefined unless the table is declared. */
   declared(state: S, name: string): TableMetadata | undefined;
-  define(state: S, name: string, change: Define): void;
+  /** @param rules those of the row type */
+  define(state: S, name: string, change: Define, rules: TableRules | undefined): void;
+  rules(state: S): RuleKeeper;
   /** All rows; undefined if the key is absent. */
   batches(state: S, scope: number, name: string): readonly RecordBatch[] | undefined;
 }

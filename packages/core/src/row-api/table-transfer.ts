@@ -43,7 +43,8 @@ export interface TableTransfer {
     rows: RecordBatch,
     definition: TableDefinition | undefined,
     options?: WriteOptions,
-  ): void;
+    isRestore?: boolean,
+  ): MaybePromise<void>;
   /** Lists tables in key order. Of those that the transaction has written it reads all rows. */
   listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
   /**
@@ -66,25 +67,33 @@ export interface LoadOptions extends WriteOptions {
   readonly mode?: "write" | "append" | "upsert" | "replace" | undefined;
   /** With "replace": the stored form of a definition, for the tools of this project. Default: none. */
   readonly definition?: TableDefinition | undefined;
+  /** With "replace": the rules are verified only at the end of the restore (TB-27). @internal */
+  readonly isRestore?: boolean | undefined;
 }
 
-/** @throws the errors of the method that `mode` names @internal */
+/**
+ * In a cluster, a write of a table with rules returns a promise. A failure that is not awaited fails the
+ * commit.
+ *
+ * @throws the errors of the method that `mode` names
+ * @internal
+ */
 export function loadRows(
   tx: TransactionContext,
   key: string,
   rows: RecordBatch,
-  { mode = "write", definition, ...options }: LoadOptions,
-): void {
+  { mode = "write", definition, isRestore, ...options }: LoadOptions,
+): MaybePromise<void> {
   if (mode === "replace") {
     const batch = toRecordBatch(rows);
     if (definition !== undefined) checkRows(batch);
-    transferOf(tx).replaceTable(key, batch, definition, options);
-  } else if (mode === "write" || mode === "append" || mode === "upsert") tx[mode](key, rows, options);
-  else
-    throw new KhonsuError(
-      "KHONSU_INVALID_OPTION",
-      `mode must be write, append, upsert or replace: ${String(mode)}`,
-    );
+    return transferOf(tx).replaceTable(key, batch, definition, options, isRestore);
+  }
+  if (mode === "write" || mode === "append" || mode === "upsert") return tx[mode](key, rows, options);
+  throw new KhonsuError(
+    "KHONSU_INVALID_OPTION",
+    `mode must be write, append, upsert or replace: ${String(mode)}`,
+  );
 }
 
 /** The rows of one key, ready for a transaction: in memory, or uploaded to a cluster. */
@@ -103,7 +112,7 @@ export interface UploadingStore {
   upload?(
     key: string,
     batches: AsyncIterable<RecordBatch>,
-    options: { readonly signal?: AbortSignal | undefined },
+    options: { readonly signal?: AbortSignal | undefined; readonly mode?: LoadOptions["mode"] },
   ): Promise<StagedRows>;
 }
 
@@ -111,6 +120,7 @@ export interface UploadingStore {
  * Uploads the rows if the store supports it, and collects them in memory otherwise.
  *
  * @param batches at least one, all with the same columns
+ * @param mode how the rows will be written, if that is known
  * @internal
  */
 export async function stageRows(
@@ -118,8 +128,9 @@ export async function stageRows(
   key: string,
   batches: AsyncIterable<RecordBatch>,
   signal?: AbortSignal,
+  mode?: LoadOptions["mode"],
 ): Promise<StagedRows> {
-  if (store.upload !== undefined) return store.upload(key, batches, { signal });
+  if (store.upload !== undefined) return store.upload(key, batches, { signal, mode });
   const all: RecordBatch[] = [];
   for await (const batch of batches) all.push(toRecordBatch(batch));
   const rows = concatWidening(all.splice(0));

@@ -83,6 +83,7 @@ class BatchSource implements TableSource {
       ...reader,
       exists: this.#batch !== undefined,
       isCurrent: true,
+      hasRules: false,
       writesWholeRows: true,
       noteRefusal: (error) => error,
       noteRead: () => {},
@@ -103,6 +104,10 @@ class BatchSource implements TableSource {
 
   define(_: unknown, name: string): never {
     throw keepsNoDefinitions(name);
+  }
+
+  rules(): never {
+    throw new Error("Invariant: only a declared table has rules");
   }
 
   batches(): readonly RecordBatch[] | undefined {

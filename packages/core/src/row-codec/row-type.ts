@@ -160,6 +160,8 @@ export class RowType<
   readonly isKeyArray: boolean;
   /** @internal */
   declare readonly mayRoundKeys: boolean;
+  /** In a `storedType`: the conversions of the row type that it was made from. @internal */
+  givenTypes: readonly (ColumnType | undefined)[] | undefined = undefined;
   readonly #hasConversions: boolean;
   #storedType: SomeRowType | undefined = undefined;
   readonly #positions: readonly number[];
@@ -211,6 +213,7 @@ export class RowType<
       this.keyColumn,
       this.rules,
     ) as SomeRowType;
+    this.#storedType.givenTypes = this.columnTypes;
     return this.#storedType;
   }
 

@@ -82,7 +82,7 @@ export type ColumnDefault = { readonly column: string } & (
     }
 );
 
-/** A reference in a table's definition. `on` and `to` are in the order of the parent's key or index. */
+/** A reference in a table's definition. */
 export interface Reference {
   readonly name: string;
   readonly on: readonly string[];

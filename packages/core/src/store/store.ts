@@ -8,6 +8,8 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { awaitChange, type LiveHost } from "../live/live-host.ts";
 import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
+import { type OwnCommit, Sequences } from "../rules/sequences.ts";
+import { TransactionRules } from "../rules/transaction-rules.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
 import { isSystemTable } from "../storage/system-tables.ts";
@@ -16,6 +18,7 @@ import type { AbortScope } from "../transaction/abort-scope.ts";
 import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
+import { silence } from "../transaction/operation-queue.ts";
 import {
   checkIsolation,
   DEFAULT_POLICY,
@@ -33,6 +36,7 @@ import {
 import type { Watch, WatchOptions } from "../watch/watcher.ts";
 import { historyLimitsOf } from "./commit-history.ts";
 import { StoreContention } from "./contention.ts";
+import { certifyRules, EmbeddedRuleStore } from "./embedded-rules.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
 import { type LoadedStore, loadStore } from "./load-store.ts";
@@ -196,6 +200,7 @@ function warnOfLeak({ transactionId, begunAt }: LeakReport): void {
   console.warn(`Khonsu: the transaction ${transactionId} was left open, and was rolled back.\n${begunAt}`);
 }
 
+const RESERVING: TransactionOptions = { isolation: "repeatable-read" };
 const IMMEDIATE_RETRIES = 8;
 const BACKOFF_CAP_MS = 50;
 
@@ -220,6 +225,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   protected readonly publication: Publication;
   hasDefinitions: boolean;
   readonly takesDefinitions: boolean;
+  readonly #sequences = new Sequences(false);
   #closing: Promise<void> | undefined = undefined;
 
   constructor(options: OpenOptions, { manager, hasDefinitions }: LoadedStore) {
@@ -313,6 +319,26 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     if (!isManaged) this.noteAge(active);
     return this.stateOf(active, policy, isManaged);
   }
+
+  newRules(state: TransactionState): TransactionRules {
+    return new TransactionRules(new EmbeddedRuleStore(state, this.#sequences, this.#reserve));
+  }
+
+  /** It need not wait for the storage, which writes this commit before any that uses the values (TB-20). */
+  readonly #reserve: OwnCommit = (body) => {
+    for (;;) {
+      const state = this.start(RESERVING, this.admit(RESERVING), true, false);
+      try {
+        const first = body(this.handleOf(state));
+        silence(Promise.resolve(this.commit(state)));
+        return first;
+      } catch (error) {
+        state.rollback(undefined);
+        // Only another thread can have committed in between.
+        if (!(error instanceof CommitConflict)) throw error;
+      }
+    }
+  };
 
   /** Called for each transaction that may stay open while other code runs. */
   noteAge({ snapshot }: ActiveTransaction<Value>): void {
@@ -496,6 +522,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
       if (state.writes.entries.length === 0) this.commitReads(state);
       else {
         if (this.#storage !== undefined) this.#requireRoom(state);
+        state.rules?.verify(false);
         written = this.commitWrites(state);
       }
     } catch (error) {
@@ -524,6 +551,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   /** The commit point. Returns undefined if no write was left to install. */
   protected commitWrites(state: TransactionState): CommitTimestamp | undefined {
     const { active, writes } = state;
+    if (this.hasDefinitions && this.manager.lastCommit > active.snapshotAt) certifyRules(state);
     const finish = this.hasDefinitions && state.hasWholeWrites ? keepDefinitions : undefined;
     const written = this.manager.commit(active, writes.entries, finish);
     if (written !== undefined) this.publication.committed(written, writes.entries);

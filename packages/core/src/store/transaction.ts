@@ -5,8 +5,7 @@
 
 import type { RecordBatch, Table } from "apache-arrow";
 import { toRecordBatch } from "../arrow/batch-input.ts";
-import { declaredTable } from "../engine/draft.ts";
-import { RowStore } from "../engine/rows/row-store.ts";
+import { Table as KeyedValue } from "../engine/table.ts";
 import {
   arrowTableOf,
   batchesOfContents,
@@ -18,24 +17,34 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey } from "../key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
-import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
-import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "../row-api/embedded-tables.ts";
+import { changeDefinition } from "../row-api/definition-writes.ts";
+import {
+  EMBEDDED_TABLES,
+  embeddedBatches,
+  readMetadata,
+  rulesOf,
+  storedRowType,
+} from "../row-api/embedded-tables.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
+import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
 import { describeTable } from "../row-api/table-metadata.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
+import type { TableRules } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { FIRST, LAST } from "../table/index-range.ts";
 import {
   type AlterOptions,
   alterOf,
+  altersRules,
   type DefineOptions,
   strictDefineOf,
   type TableOptions,
+  wantedRulesOf,
 } from "../table/table-change.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
@@ -51,6 +60,7 @@ import { scan } from "../transaction/scan.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import type {
   BatchInput,
+  MaybePromise,
   MergeOptions,
   OpenTransaction,
   ScanOptions,
@@ -58,6 +68,7 @@ import type {
 } from "../transaction/transaction-context.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { ensure, put, stepsOf } from "../transaction/writes.ts";
+import { replaceTable } from "./embedded-rules.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
 
 export class Transaction extends TransactionHandle implements OpenTransaction {
@@ -182,7 +193,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    put(this.#state, key, toRecordBatch(batch), options);
+    const rows = toRecordBatch(batch);
+    if (needsRulesIn(this.#state, key, rows)) rulesOf(this.#state).put(key, rows, options);
+    else put(this.#state, key, rows, options);
   }
 
   /**
@@ -196,7 +209,8 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   delete(key: string, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    put(this.#state, key, undefined, options);
+    if (needsRulesIn(this.#state, key)) rulesOf(this.#state).put(key, undefined, options);
+    else put(this.#state, key, undefined, options);
   }
 
   /**
@@ -212,7 +226,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
     try {
-      append(this.#state, key, toRecordBatch(rows), policy);
+      const batch = toRecordBatch(rows);
+      if (needsRulesIn(this.#state, key, batch)) rulesOf(this.#state).add(key, batch, policy, false);
+      else append(this.#state, key, batch, policy);
     } catch (error) {
       throw noteRefusal(this.#state, key, error);
     }
@@ -233,7 +249,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
     try {
-      upsert(this.#state, key, toRecordBatch(rows), policy);
+      const batch = toRecordBatch(rows);
+      if (needsRulesIn(this.#state, key, batch)) rulesOf(this.#state).add(key, batch, policy, true);
+      else upsert(this.#state, key, batch, policy);
     } catch (error) {
       throw noteRefusal(this.#state, key, error);
     }
@@ -307,7 +325,11 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    changeDefinition(this.#state, key, strictDefineOf(type, options));
+    const change = strictDefineOf(type, options);
+    const wanted = wantedRulesOf(type as SomeRowType | TableOptions);
+    if (wanted !== undefined || needsRulesIn(this.#state, key))
+      rulesOf(this.#state).define(key, change, wanted);
+    else changeDefinition(this.#state, key, change);
   }
 
   /**
@@ -322,7 +344,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   override alterTable(key: string, options: AlterOptions): void {
     this.#state.checkWritable(this.#scope);
     checkKey(key);
-    changeDefinition(this.#state, key, alterOf(options));
+    const change = alterOf(options);
+    if (altersRules(options) || needsRulesIn(this.#state, key)) rulesOf(this.#state).alter(key, options);
+    else changeDefinition(this.#state, key, change);
   }
 
   /**
@@ -360,15 +384,33 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     rows: RecordBatch,
     definition: TableDefinition | undefined,
     options?: WriteOptions,
+    isRestore = false,
   ): void {
     const state = this.#state;
-    if (definition !== undefined) requireDefinitions(state, key);
+    state.checkWritable(this.#scope);
+    checkKey(key);
     const batch = toRecordBatch(rows);
-    const value =
-      definition === undefined ? batch : declaredTable(RowStore.over(batch), definition, key).verify();
-    this.delete(key, options);
-    if (definition !== undefined) state.host.hasDefinitions = true;
-    put(state, key, value, options);
+    if (definition?.rules !== undefined || needsRulesIn(state, key))
+      rulesOf(state).replaceTable(key, batch, definition, options, isRestore);
+    else replaceTable(state, key, batch, definition, options);
+  }
+
+  /** @internal */
+  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T> {
+    this.#state.checkWritable(this.#scope);
+    return use(rulesOf(this.#state));
+  }
+
+  /** @internal */
+  verifyReferences(skipsDeferred: boolean): void {
+    if (this.#state.rules === undefined) return;
+    this.#state.checkUsable(this.#scope);
+    this.#state.rules.verify(skipsDeferred);
+  }
+
+  /** @internal */
+  knownRules(key: string): TableRules | undefined {
+    return definitionOf(definingValue(this.#state, key))?.rules;
   }
 
   /** @internal */
@@ -457,6 +499,14 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
       return failOnceDurable(state, error);
     }
   }
+}
+
+function needsRulesIn(state: TransactionState, key: string, rows?: RecordBatch): boolean {
+  if (!state.host.hasDefinitions) return false;
+  // Finding the transaction's own definition may fail, which must not refuse a plain deletion of the key.
+  const value =
+    state.rules === undefined && rows === undefined ? state.visible(key)?.value : definingValue(state, key);
+  return value instanceof KeyedValue && needsRules(value, rows);
 }
 
 /** A refusal, such as that of a duplicate, reveals a commit as a read does (IS-12). */

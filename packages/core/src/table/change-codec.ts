@@ -3,8 +3,8 @@
 import { Schema } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { decodeBatches, encodeBatches } from "../ipc/ipc.ts";
-import { isIndex, isNames, malformed, parseObject } from "./definition.ts";
-import type { TableChange } from "./table-change.ts";
+import { decodeRules, isIndex, isNames, malformed, parseObject } from "./definition.ts";
+import type { Alter, TableChange } from "./table-change.ts";
 
 /** @internal */
 export interface EncodedChange {
@@ -37,7 +37,9 @@ export function isAlteration(change: string): boolean {
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless it is a result of `encodeTableChange`
  */
 export function decodeTableChange({ change, rows }: EncodedChange): TableChange {
-  const { kind, key, indexes, reusesNames, isStrict, rename, drop, dropIndexes } = parseObject(change);
+  const { kind, key, indexes, reusesNames, isStrict, rename, drop, dropIndexes, ...further } =
+    parseObject(change);
+  const rules = further.rules === undefined ? {} : { rules: decodeRules(further.rules) };
   if (
     kind === "define" &&
     isNames(key) &&
@@ -46,7 +48,15 @@ export function decodeTableChange({ change, rows }: EncodedChange): TableChange 
     indexes.every(isIndex)
   ) {
     const schema = rows.length === 0 ? new Schema([]) : decodeBatches(rows)[0]!.schema;
-    return { kind, schema, key, indexes, reusesNames: reusesNames === true, isStrict: isStrict === true };
+    return {
+      kind,
+      schema,
+      key,
+      indexes,
+      reusesNames: reusesNames === true,
+      isStrict: isStrict === true,
+      ...rules,
+    };
   }
   const isPair = (pair: unknown): pair is [string, string] => isNames(pair) && pair.length === 2;
   if (
@@ -57,7 +67,24 @@ export function decodeTableChange({ change, rows }: EncodedChange): TableChange 
     isNames(dropIndexes)
   ) {
     // Clients of earlier releases send names that a stored schema cannot hold.
-    return { kind, rename: rename.map(([from, to]) => [from, to.toWellFormed()]), drop, dropIndexes };
+    const renamed = rename.map(([from, to]) => [from, to.toWellFormed()] as const);
+    return { kind, rename: renamed, drop, dropIndexes, ...rules, ...furtherAlterations(further) };
   }
   throw malformed();
+}
+
+function furtherAlterations({
+  renameIndexes,
+  sqlDefaults,
+  retiredRules,
+}: Record<string, unknown>): Partial<Alter> {
+  const arePairs = (pairs: unknown, mayBeNull: boolean) =>
+    pairs === undefined ||
+    (Array.isArray(pairs) &&
+      pairs.every(
+        (pair) => Array.isArray(pair) && isNames([pair[0], pair[1] === null && mayBeNull ? "" : pair[1]]),
+      ));
+  if (!arePairs(renameIndexes, false) || !arePairs(sqlDefaults, true) || !isNames(retiredRules ?? []))
+    throw malformed();
+  return { renameIndexes, sqlDefaults, retiredRules } as Partial<Alter>;
 }

@@ -54,6 +54,13 @@ export function decodeDefinition(text: string): TableDefinition {
   return format === FORMAT || rules === undefined ? definition : { ...definition, rules: decodeRules(rules) };
 }
 
+/** Whether an encoded definition has rules. Never throws. @internal */
+export function isTextWithRules(text: string): boolean {
+  return text.startsWith(RULES_PREFIX);
+}
+
+const RULES_PREFIX = `{"format":${RULES_FORMAT},`;
+
 /** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the parsed JSON has the form of `TableRules` */
 export function decodeRules(parsed: unknown): TableRules {
   try {

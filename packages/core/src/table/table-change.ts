@@ -5,12 +5,20 @@ import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkSchema } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { positionsByName, storedName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
-import type { DefaultOptions, RuleOptions } from "../row-codec/rules.ts";
+import { normalRules, rulesOfOptions } from "../row-codec/rule-options.ts";
+import {
+  type ColumnDefault,
+  type DefaultOptions,
+  type RuleOptions,
+  rulesIfAny,
+  type TableRules,
+} from "../row-codec/rules.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -50,6 +58,8 @@ export interface Define {
    * (TB-14). Log entries of earlier releases lack it, and so keep their outcomes.
    */
   readonly isStrict?: boolean | undefined;
+  /** Replaces all rules of the table. The writer has checked them (TB-26). Default: they stay. */
+  readonly rules?: TableRules | undefined;
 }
 
 /** @internal */
@@ -58,6 +68,13 @@ export interface Alter {
   readonly rename: readonly (readonly [string, string])[];
   readonly drop: readonly string[];
   readonly dropIndexes: readonly string[];
+  /** The further properties need feature version 8. */
+  readonly renameIndexes?: readonly (readonly [string, string])[] | undefined;
+  readonly sqlDefaults?: readonly (readonly [string, string | null])[] | undefined;
+  /** As in `Define`. */
+  readonly rules?: TableRules | undefined;
+  /** The names of the references and checks that `rules` lacks. */
+  readonly retiredRules?: readonly string[] | undefined;
 }
 
 /** @internal */
@@ -104,7 +121,15 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   });
   if ("keyColumns" in type)
     return { kind: "define", schema: ownSchema(type.schema), key: type.keyColumns, indexes };
-  refuseUnknownOptions("defineTable", type, ["schema", "key", "indexes", "reuseNames"]);
+  refuseUnknownOptions("defineTable", type, [
+    "schema",
+    "key",
+    "indexes",
+    "reuseNames",
+    "defaults",
+    "references",
+    "checks",
+  ]);
   const key = typeof type.key === "string" ? [type.key] : type.key;
   if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");
   const schema = type.schema === undefined ? new Schema([]) : ownSchema(type.schema);
@@ -112,9 +137,44 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   return { kind: "define", schema, key: storable(key), indexes, reusesNames: type.reuseNames === true };
 }
 
-/** @internal */
+/** The rules that a call of `defineTable` adds. @internal */
+export function wantedRulesOf(
+  type: (DefiningType & Pick<SomeRowType, "rules">) | TableOptions,
+): TableRules | undefined {
+  return "keyColumns" in type ? type.rules : rulesOfOptions(type, type.defaults);
+}
+
+const RULE_OPTIONS = [
+  "renameIndexes",
+  "dropRules",
+  "dropDefaults",
+  "restartSequences",
+  "sqlDefaults",
+] as const;
+
+/**
+ * Whether the options need what only the rules do, and what only replicas that know rules can apply.
+ * @internal
+ */
+export function altersRules(options: AlterOptions): boolean {
+  return RULE_OPTIONS.some((name) => Object.keys(options[name] ?? {}).length > 0);
+}
+
+/** The change of the columns and indexes. `alterRules` completes it for a table with rules. @internal */
 export function alterOf(options: AlterOptions): Alter {
-  refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes"]);
+  refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes", ...RULE_OPTIONS]);
+  const { dropRules = [], dropDefaults = [] } = options;
+  if (!isNames(dropRules) || !isNames(dropDefaults))
+    throw invalid("dropRules and dropDefaults must be arrays of names");
+  const isText = (value: unknown) => typeof value === "string";
+  const renameIndexes = pairsOf("renameIndexes", options.renameIndexes, "names", isText);
+  const sqlDefaults = pairsOf(
+    "sqlDefaults",
+    options.sqlDefaults,
+    "text",
+    (value) => value === null || isText(value),
+  );
+  pairsOf("restartSequences", options.restartSequences, "safe integers", Number.isSafeInteger);
   const { rename = {}, drop = [], dropIndexes = [] } = options;
   const isRenaming =
     typeof rename === "object" && rename !== null && !Array.isArray(rename) && isNames(Object.values(rename));
@@ -122,7 +182,57 @@ export function alterOf(options: AlterOptions): Alter {
     throw invalid("rename must be an object of names, and drop and dropIndexes must be arrays of names");
   }
   storable(Object.values(rename));
-  return { kind: "alter", rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
+  const change = { rename: Object.entries(rename), drop: [...drop], dropIndexes: [...dropIndexes] };
+  return { kind: "alter", ...change, renameIndexes, sqlDefaults };
+}
+
+/** Undefined if there are none, so that the encoded change stays one of earlier releases. */
+function pairsOf<T>(
+  option: string,
+  given: Readonly<Record<string, T>> = {},
+  what: string,
+  isValid: (value: unknown) => boolean,
+): [string, T][] | undefined {
+  if (
+    typeof given !== "object" ||
+    given === null ||
+    Array.isArray(given) ||
+    !Object.values(given).every(isValid)
+  )
+    throw invalid(`${option} must be an object of ${what}`);
+  return Object.keys(given).length === 0 ? undefined : Object.entries(given);
+}
+
+/** Field metadata with a constant default of SQL, as text. @internal */
+export const SQL_DEFAULT = "khonsu:default";
+
+/** The defaults of SQL that every writer applies. An optional column stays null outside SQL. */
+export const sqlDefaultsOf: (schema: Schema) => readonly ColumnDefault[] = memoize(({ fields }) =>
+  fields.flatMap(({ name: column, nullable, metadata }) =>
+    nullable || !metadata.has(SQL_DEFAULT)
+      ? []
+      : [{ column, kind: "constant", value: metadata.get(SQL_DEFAULT)! } as const],
+  ),
+);
+
+function withSqlDefault(field: Field, text: string | null | undefined): Field {
+  if (text === undefined) return field;
+  const metadata = new Map(field.metadata);
+  if (text === null) metadata.delete(SQL_DEFAULT);
+  else metadata.set(SQL_DEFAULT, text.toWellFormed());
+  return new Field(field.name, field.type, field.nullable, metadata);
+}
+
+/** The part of a definition with the rules after a change. It is empty without rules. */
+function rulesAfter(old: TableDefinition | undefined, change: TableChange): Pick<TableDefinition, "rules"> {
+  const rules = change.rules === undefined ? old?.rules : rulesIfAny(normalRules(change.rules));
+  return rules === undefined ? {} : { rules };
+}
+
+function keepsRules(old: TableDefinition, change: TableChange): boolean {
+  return (
+    change.rules === undefined || JSON.stringify(old.rules) === JSON.stringify(rulesAfter(old, change).rules)
+  );
 }
 
 /** Copies the column names of a definition. A stored schema would lose a lone surrogate in them (AV-25). */
@@ -177,7 +287,7 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
   );
   for (const field of added) {
     if (field.nullable || !table.hasRows()) continue;
-    throw refusal(
+    throw definitionRefusal(
       name,
       `the new column ${JSON.stringify(field.name)} must be optional, since the table has rows`,
     );
@@ -198,20 +308,23 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
     return false;
   });
   for (const index of indexes) checkedIndex(schema, index.name, { on: index.on, unique: index.unique });
-  if (old !== undefined && schema === table.schema && indexes.length === 0) return undefined;
+  if (old !== undefined && schema === table.schema && indexes.length === 0 && keepsRules(old, change))
+    return undefined;
   const withNull = columnWithNull(table.schema, existing, () => table.batches());
   if (withNull !== undefined) {
     const advice = "Replace its nulls first, or keep it optional()";
-    throw refusal(
+    throw definitionRefusal(
       name,
       `the column ${JSON.stringify(withNull)} holds null, so it cannot be required. ${advice}`,
     );
   }
+  const named = [...indexes, ...(change.rules?.references ?? []), ...(change.rules?.checks ?? [])];
   const definition: TableDefinition = {
     key: change.key,
     indexes: [...(old?.indexes ?? []), ...indexes],
     retiredColumns: retiredColumns.filter((each) => !added.some((field) => field.name === each)),
-    retiredIndexes: retiredIndexes.filter((each) => !indexes.some((index) => index.name === each)),
+    retiredIndexes: retiredIndexes.filter((each) => !named.some((other) => other.name === each)),
+    ...rulesAfter(old, change),
   };
   if (schema === table.schema) return { schema, sources: undefined, definition };
   const sources = fields.map((_, i) => (i < table.schema.fields.length ? i : -1));
@@ -242,11 +355,12 @@ function refuseSkippedUnique(
   if (!index.unique || old.indexes.some(({ name, unique }) => name === index.name && unique)) return;
   const cause = gone === undefined ? "was dropped" : `uses the former column ${JSON.stringify(gone)}`;
   const advice = "Pass { reuseNames: true } to create it, or remove it from the definition";
-  throw refusal(table, `the unique index ${JSON.stringify(index.name)} ${cause}. ${advice}`);
+  throw definitionRefusal(table, `the unique index ${JSON.stringify(index.name)} ${cause}. ${advice}`);
 }
 
 function emptyTable(schema: Schema, name: string): TableFacts {
-  if (schema.fields.length === 0) throw refusal(name, "there is no such table, and no columns were given");
+  if (schema.fields.length === 0)
+    throw definitionRefusal(name, "there is no such table, and no columns were given");
   return { schema, definition: undefined, hasRows: () => false, batches: () => [] };
 }
 
@@ -255,7 +369,7 @@ function addedFields(table: TableFacts, schema: Schema, name: string): Field[] {
   return schema.fields.filter((field) => {
     const present = table.schema.fields[positions.get(storedName(field)) ?? -1];
     if (present !== undefined && !haveSameValues(present.type, field.type))
-      throw refusal(
+      throw definitionRefusal(
         name,
         `the type of ${JSON.stringify(field.name)} is ${present.type}, and cannot become ${field.type}`,
       );
@@ -267,64 +381,75 @@ function isNewIndex(old: TableDefinition | undefined, index: IndexDefinition, ta
   const present = old?.indexes.find(({ name }) => name === index.name);
   if (present === undefined) return true;
   if (present.unique === index.unique && keyNameOf(present.on) === keyNameOf(index.on)) return false;
-  throw refusal(
+  throw definitionRefusal(
     table,
     `its index ${JSON.stringify(index.name)} is defined differently. Use a new name, or drop it with ` +
       "alterTable and then pass { reuseNames: true }",
   );
 }
 
-function alter(
-  base: TableFacts | undefined,
-  { rename, drop, dropIndexes }: Alter,
-  name: string,
-): TablePlan | undefined {
+function alter(base: TableFacts | undefined, change: Alter, name: string): TablePlan | undefined {
+  const { rename, drop, dropIndexes, renameIndexes = [], retiredRules = [] } = change;
+  const sqlDefaults = new Map(change.sqlDefaults);
   const old = base?.definition;
   if (old === undefined) {
-    throw refusal(
+    throw definitionRefusal(
       name,
       base === undefined ? "there is no such table" : "it is not declared. Call defineTable first",
     );
   }
   const { schema } = base!;
   const { fields } = schema;
-  for (const index of dropIndexes) {
+  const indexNames = new Map(renameIndexes);
+  for (const index of [...dropIndexes, ...indexNames.keys()]) {
     if (!old.indexes.some((each) => each.name === index))
-      throw refusal(name, `it has no index ${JSON.stringify(index)}`);
+      throw definitionRefusal(name, `it has no index ${JSON.stringify(index)}`);
   }
-  const indexes = old.indexes.filter((index) => !dropIndexes.includes(index.name));
+  const indexes = old.indexes
+    .filter((index) => !dropIndexes.includes(index.name))
+    .map((index) => ({ ...index, name: indexNames.get(index.name) ?? index.name }));
+  for (const to of indexNames.values()) {
+    if (to === "" || indexes.filter((index) => index.name === to).length > 1)
+      throw definitionRefusal(name, `an index cannot get the name ${JSON.stringify(to)}`);
+  }
   const renamed = new Map(rename);
-  for (const column of [...drop, ...renamed.keys()]) {
+  for (const column of [...drop, ...renamed.keys(), ...sqlDefaults.keys()]) {
     const isThere =
       fields.some((field) => field.name === column) && !(drop.includes(column) && renamed.has(column));
-    if (!isThere) throw refusal(name, `it has no column ${JSON.stringify(column)}`);
+    if (!isThere) throw definitionRefusal(name, `it has no column ${JSON.stringify(column)}`);
   }
   for (const column of drop) {
     const user = old.key.includes(column) ? "the key" : indexes.find(({ on }) => on.includes(column))?.name;
-    if (user !== undefined) throw refusal(name, `${user} uses the column ${JSON.stringify(column)}`);
+    if (user !== undefined)
+      throw definitionRefusal(name, `${user} uses the column ${JSON.stringify(column)}`);
   }
   const nameOf = (column: string) => renamed.get(column) ?? column;
   const sources = fields.flatMap((field, i) => (drop.includes(field.name) ? [] : [i]));
   const kept = sources
-    .map((i) => fields[i]!)
+    .map((i) => withSqlDefault(fields[i]!, sqlDefaults.get(fields[i]!.name)))
     .map((f) => new Field(nameOf(f.name), f.type, f.nullable, f.metadata));
   const names = kept.map((field) => field.name);
   const twice = names.find((each, i) => each === "" || names.indexOf(each) < i);
-  if (twice !== undefined) throw refusal(name, `a column cannot get the name ${JSON.stringify(twice)}`);
+  if (twice !== undefined)
+    throw definitionRefusal(name, `a column cannot get the name ${JSON.stringify(twice)}`);
   const definition: TableDefinition = {
     key: old.key.map(nameOf),
     indexes: indexes.map((index) => ({ ...index, on: index.on.map(nameOf) })),
     retiredColumns: [...new Set([...old.retiredColumns, ...drop, ...renamed.keys()])].filter(
       (each) => !names.includes(each),
     ),
-    retiredIndexes: [...new Set([...old.retiredIndexes, ...dropIndexes])],
+    retiredIndexes: [
+      ...new Set([...old.retiredIndexes, ...dropIndexes, ...indexNames.keys(), ...retiredRules]),
+    ].filter((each) => !renameIndexes.some(([, to]) => to === each)),
+    ...rulesAfter(old, change),
   };
-  if (drop.length + renamed.size > 0)
+  if (drop.length + renamed.size + sqlDefaults.size > 0)
     return { schema: new Schema(kept, schema.metadata), sources, definition };
-  return dropIndexes.length === 0 ? undefined : { schema, sources: undefined, definition };
+  const isSame = dropIndexes.length + indexNames.size === 0 && keepsRules(old, change);
+  return isSame ? undefined : { schema, sources: undefined, definition };
 }
 
-function refusal(table: string, why: string): KhonsuError {
+export function definitionRefusal(table: string, why: string): KhonsuError {
   return new KhonsuError(
     "KHONSU_SCHEMA_MISMATCH",
     `Cannot change the definition of ${JSON.stringify(table)}: ${why}`,

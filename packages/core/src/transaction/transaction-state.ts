@@ -398,6 +398,11 @@ function runHooks<H>(hooks: readonly H[], run: (hook: H) => void, what: string):
 
 export type Manager = TransactionManager<Value, ConflictPolicy>;
 
+/** The part of a `RuleKeeper` that the commit uses. */
+export interface OpenRules {
+  verify(skipsDeferred: boolean): unknown;
+}
+
 /** The interface that a transaction needs from its store. */
 export interface TransactionHost extends ScopedHost {
   readonly manager: Manager;
@@ -415,6 +420,8 @@ export interface TransactionHost extends ScopedHost {
   /** Undefined if all commits are durable already. */
   whenAllDurable(): Promise<void> | undefined;
   noteAge(transaction: ActiveTransaction<Value>): void;
+  /** Makes `TransactionState.rules`. */
+  newRules(state: TransactionState): OpenRules;
   rolledBack(): void;
 }
 
@@ -427,6 +434,8 @@ export class TransactionState extends ScopedState<TransactionHost> {
   declare hiddenRuns: WeakMap<RowIndex, HiddenRuns> | undefined;
   /** By table. */
   declare rowReadTimes: Map<string, RowReadTimes> | undefined;
+  /** Undefined until it writes a table with rules. */
+  declare rules: OpenRules | undefined;
 
   constructor(
     host: TransactionHost,
@@ -441,6 +450,7 @@ export class TransactionState extends ScopedState<TransactionHost> {
     this.hasWholeWrites = false;
     this.hiddenRuns = undefined;
     this.rowReadTimes = undefined;
+    this.rules = undefined;
   }
 
   get isReadOnly(): boolean {

@@ -1,6 +1,7 @@
 /** The steps that the cases of the suite share. */
 import assert from "node:assert/strict";
 import type { TransactionContext } from "@khonsu/core";
+import { transferOf } from "@khonsu/core/tables";
 import { one, valueIn } from "./batches.ts";
 import type { SuiteStore, SuiteStores, SuiteTransactOptions } from "./store.ts";
 
@@ -46,6 +47,12 @@ export const setUp = (stores: SuiteStores, values: Readonly<Record<string, numbe
 /** Empties a store that the cases share. */
 export async function deleteAll(store: SuiteStore): Promise<void> {
   await store.transact(async (tx) => {
-    for (const key of await keysOf(tx, {})) tx.delete(key);
+    const keys = await keysOf(tx, {});
+    // No parent can be dropped while a table refers to it.
+    for (const { key, definition } of await transferOf(tx).listTables()) {
+      const dropRules = definition?.rules?.references.map(({ name }) => name) ?? [];
+      if (dropRules.length > 0) await tx.alterTable(key, { dropRules });
+    }
+    for (const key of keys) tx.delete(key);
   });
 }

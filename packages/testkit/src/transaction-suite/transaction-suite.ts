@@ -25,6 +25,8 @@ import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
 import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
 import { REPLACE_CASES } from "./tables/replace-cases.ts";
+import { RULE_CASES } from "./tables/rule-cases.ts";
+import { RULE_CHANGE_CASES } from "./tables/rule-change-cases.ts";
 import { UNREAD_TABLE_CASES } from "./tables/unread-table-cases.ts";
 
 export type { SuiteStore, SuiteStores };
@@ -55,6 +57,8 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...CONSTRAINT_CASES,
     ...UNREAD_TABLE_CASES,
     ...RANGE_CASES,
+    ...RULE_CASES,
+    ...RULE_CHANGE_CASES,
   })) {
     test(name, async () => {
       const stores = await open();

@@ -1,5 +1,5 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
-import { isKhonsuError } from "@khonsu/core";
+import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { fieldsNotIn, MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
@@ -7,6 +7,7 @@ import {
   doRowsFit,
   keyNameAfter,
   mergeRows,
+  needsRules,
   ownKeyOf,
   type TableMetadata,
   writeRows,
@@ -27,15 +28,21 @@ import { ownIntent, seenOwnMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
-/** Adds rows to the transaction, after the operations that were called before. */
+/** Adds rows to the transaction, after the operations that were called before. Returns as `writeBy`. */
 export function queueRows(
   state: ClusterState,
   key: string,
   batch: RecordBatch,
   policy: ConflictPolicy,
   givenKey?: string,
-): void {
-  const add = (): void => state.tables.checking(key, () => addRows(state, key, batch, givenKey, policy));
+): MaybePromise<void> {
+  const needsDefaults = () => state.tables.hasSeen(key) && needsRules(state.tables.seen(key), batch);
+  const byRules = () => state.withRules((rules) => rules.add(key, batch, policy, givenKey !== undefined));
+  if (state.mayHaveRules(key) || needsDefaults()) return byRules();
+  const add = (): void => {
+    if (state.mayHaveRules(key) || needsDefaults()) void byRules();
+    else state.tables.checking(key, () => addRows(state, key, batch, givenKey, policy));
+  };
   const needsMetadata = (): boolean => dependsOnMetadata(state, key, batch, policy);
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
   if (!isDefaultKey || (state.operations.isIdle && !needsMetadata())) state.operations.write(add);
@@ -68,7 +75,7 @@ function dependsOnMetadata(
 }
 
 /** @param givenKey the column by which rows replace others; undefined to append */
-function addRows(
+export function addRows(
   state: ClusterState,
   key: string,
   batch: RecordBatch,

@@ -55,10 +55,19 @@ export function localHandle(
   type: SomeRowType,
   policy: RowPolicy,
 ): Handle | undefined {
+  return begun(state, name)?.handleFor(type, policy);
+}
+
+/** The table for one operation by its own key, or undefined as for `localHandle`. */
+export function localTable(state: ClusterState, name: string): TableAccess | undefined {
+  return begun(state, name);
+}
+
+function begun(state: ClusterState, name: string): LocalTable | undefined {
   if (!state.hasFinalSnapshot) return undefined;
   let table = state.localTables?.get(name) as LocalTable | undefined;
   if (table?.value.isKept() !== true) table = LocalTable.open(state, name);
-  return table?.handleFor(type, policy);
+  return table?.begin() === true ? table : undefined;
 }
 
 /** The methods that `LocalTable` serves need neither a whole value nor a new definition. */
@@ -127,27 +136,35 @@ class LocalTable implements TableAccess {
     return table;
   }
 
-  /** Begins an operation. Undefined unless the type has the table's key, and only rows were written. */
-  handleFor(type: SomeRowType, policy: RowPolicy): Handle | undefined {
+  /** Begins an operation. Returns false unless only rows were written. */
+  begin(): boolean {
     const state = this.#state;
     const { keyColumn } = this.#columns;
     const written = state.writes.get(this.#name);
     if (written !== this.#written) {
       const buffer = onlyRowsOf(written?.intent);
-      if (!isByRow(written?.intent, keyColumn) || buffer?.hasColumnsOf(this.#columns) === false)
-        return undefined;
+      if (!isByRow(written?.intent, keyColumn) || buffer?.hasColumnsOf(this.#columns) === false) return false;
       this.#written = written;
       this.buffer = buffer;
       this.#notedAt = -1;
     }
+    ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
+    state.noteRead();
+    return true;
+  }
+
+  /** Undefined unless the type has the table's key. */
+  handleFor(type: SomeRowType, policy: RowPolicy): Handle | undefined {
     if (this.#handle?.type !== type || this.#handle.policy !== policy) {
-      if (!isSameKeyName(type.keyColumn, keyColumn)) return undefined;
+      if (!isSameKeyName(type.keyColumn, this.#columns.keyColumn)) return undefined;
       const table = new KeyedTable(sourceOf(this), this.#operation, 0, this.#name, type as never, policy);
       this.#handle = { type, policy, table: table as Handle };
     }
-    ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
-    state.noteRead();
     return this.#handle.table;
+  }
+
+  get hasRules(): boolean {
+    return this.metadata.definition!.rules !== undefined;
   }
 
   get writesWholeRows(): boolean {

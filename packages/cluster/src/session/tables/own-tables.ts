@@ -18,15 +18,17 @@ import { emptyTableOf, ownIntent, ownMetadata } from "./own-metadata.ts";
  * Checks a change of the definition against the columns of the table, and returns the write to make.
  * Conditions that depend on the rows, such as duplicates, are checked by the commit.
  *
+ * @param known the result of `ownMetadata`, if the caller has just got it
  * @throws ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has nodes of earlier releases
  */
 export async function prepareDefinition(
   state: ClusterState,
   key: string,
   change: TableChange,
+  known?: TableMetadata,
 ): Promise<() => void> {
   await requireDefinitions(state, key);
-  const metadata = await ownMetadata(state, key);
+  const metadata = known ?? (await ownMetadata(state, key));
   const before = metadata && emptyTableOf(metadata, key);
   if (state.tables.checking(key, () => applyTableChange(before, change, key)) === before) {
     state.tables.noteDefinitionRead(key);

@@ -52,13 +52,20 @@ const COMPLETED_ROWS_MAX = 4096;
 type FetchedRange = NonNullable<Awaited<ReturnType<ClusterState["tables"]["range"]>>>;
 
 export const SHARD_TABLES: TableSource<TableOperation> = {
-  open: (operation, name, keyColumn, schema) => new ShardTable(operation, name, keyColumn, schema),
+  open(operation, name, keyColumn, schema) {
+    const { state } = operation;
+    if (state.mayHaveRules(name)) operation.awaited("metadata", () => ownMetadata(state, name));
+    return new ShardTable(operation, name, keyColumn, schema);
+  },
+  rules: ({ state }) => state.rules,
   declared(operation, name) {
     const metadata = operation.awaited("metadata", () => ownMetadata(operation.state, name));
     return metadata?.definition === undefined ? undefined : metadata;
   },
-  define(operation, name, change) {
-    operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
+  define(operation, name, change, rules) {
+    if (rules === undefined)
+      operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
+    else operation.awaited("define", () => operation.state.rules.define(name, change, rules));
     operation.forgetReads();
   },
   batches(operation, _, name) {
@@ -70,6 +77,7 @@ export const SHARD_TABLES: TableSource<TableOperation> = {
 export class ShardTable implements TableAccess {
   readonly table: Table;
   readonly heap: HeapGuard;
+  readonly hasRules: boolean;
   /** A shard may have to resolve a conflict, or to create the row again. */
   readonly writesWholeRows = true;
   buffer: ClientRows | undefined;
@@ -96,6 +104,7 @@ export class ShardTable implements TableAccess {
     this.table = isExpected
       ? emptyTable(name, metadata?.schema ?? union ?? schema, metadata?.definition, keyColumn)
       : emptyTable(name, actual, undefined, keyColumn);
+    this.hasRules = metadata?.definition?.rules !== undefined;
     this.#wasAbsent = metadata === undefined;
     this.#operation = operation;
     this.#state = state;
@@ -145,7 +154,10 @@ export class ShardTable implements TableAccess {
     if (found !== undefined) this.#expect(found.schema);
     // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
     const metadata = this.#isKnown ? undefined : certainOwnMetadata(this.#state, this.#name);
-    if (metadata?.definition?.indexes.some(({ unique }) => unique))
+    if (
+      metadata?.definition?.rules !== undefined ||
+      metadata?.definition?.indexes.some(({ unique }) => unique)
+    )
       this.#operation.restartWith(metadata.schema);
     return found?.cells;
   }

@@ -27,6 +27,7 @@ import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.t
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
+import { noteRules } from "../rules/known-rules.ts";
 import type { WriteIntent } from "../write-intent.ts";
 
 /** The rows that a shard has selected in a declared table. */
@@ -109,6 +110,18 @@ export class TableReads {
     const response = hasMetadata ? await this.#state.fetchNewestMetadata(key) : undefined;
     const metadata = response?.found && metadataIn(response, decodeRows(response.found).schema);
     this.#peeked.set(key, response && { metadata, at: response.at });
+    noteRules(this.#state.host.shards, key, metadata?.definition?.rules);
+  }
+
+  /** Tells the client the newest rules of a table. Resolves with a timestamp at which it has them. */
+  async learnRules(key: string): Promise<CommitTimestamp> {
+    const { at, definition } = await this.#state.fetchNewestMetadata(key);
+    noteRules(
+      this.#state.host.shards,
+      key,
+      definition === undefined ? undefined : definitionIn(definition).rules,
+    );
+    return at;
   }
 
   /** Whether the response has the metadata that `peek` gave. */
@@ -145,6 +158,7 @@ export class TableReads {
     const { value } = await this.#state.committed(key, true);
     const metadata = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
     this.#metadata.set(key, metadata);
+    noteRules(this.#state.host.shards, key, undefined);
     return metadata;
   }
 
@@ -191,6 +205,7 @@ export class TableReads {
       doRowsFit(known.schema, schema);
     if (isSame) return known;
     const metadata = metadataIn(found, schema);
+    noteRules(this.#state.host.shards, key, metadata.definition?.rules);
     this.#metadata.set(key, metadata);
     return metadata;
   }

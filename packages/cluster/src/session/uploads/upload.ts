@@ -6,6 +6,7 @@ import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/ta
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import { versionOfOwner } from "../reported-versions.ts";
+import { CheckedUpload, type Transact } from "../rules/ruled-upload.ts";
 import { featuresOf } from "../shard-features.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
@@ -13,12 +14,19 @@ export interface UploadOptions {
   readonly signal?: AbortSignal | undefined;
   /** Rows up to this size stay in the client and are sent with the commit, in bytes. Default 4 MiB. */
   readonly inlineBytes?: number | undefined;
+  /**
+   * The mode in which the rows will be loaded. For a table with rules, more uploads can stream if it is
+   * known.
+   */
+  readonly mode?: LoadOptions["mode"];
 }
 
 /** @internal Rows that are stored in a shard. */
 export interface SentRows {
   readonly uploader: Uploader;
   readonly parts: number;
+  /** Undefined if the table had no rules. */
+  readonly checked?: CheckedUpload | undefined;
 }
 
 /** A transaction of a cluster. */
@@ -49,7 +57,8 @@ export class Upload implements AsyncDisposable, StagedRows {
 
   /** The same as `tx.load`, for code that serves every kind of store. */
   writeIn(tx: TransactionContext, options: LoadOptions): void {
-    (tx as LoadingTransaction).load(this, options);
+    // biome-ignore lint/correctness/noVoidTypeReturn: a write of a table with rules returns a promise
+    return (tx as LoadingTransaction).load(this, options);
   }
 
   /** Frees the rows in the shard unless they were committed. Never rejects. */
@@ -67,7 +76,8 @@ export async function uploadRows(
   host: UploadHost,
   key: string,
   batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
-  { signal, inlineBytes = 2 ** 22 }: UploadOptions,
+  { signal, inlineBytes = 2 ** 22, mode }: UploadOptions,
+  transact: Transact,
 ): Promise<Upload> {
   checkKey(key);
   const waiting: RecordBatch[] = [];
@@ -75,6 +85,8 @@ export async function uploadRows(
   let schema: Schema | undefined;
   let [bytes, rows, parts] = [0, 0, 0];
   let mayUpload = true;
+  let checked: CheckedUpload | undefined;
+  let sentSchema: Schema | undefined;
   try {
     for await (const input of batches) {
       if (signal?.aborted)
@@ -87,11 +99,17 @@ export async function uploadRows(
       if (uploader === undefined && mayUpload && bytes > inlineBytes) {
         // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit reports
         // that.
-        mayUpload = await takesUploads(host, key);
+        const rules = (await takesUploads(host, key))
+          ? await CheckedUpload.begin(key, batch, mode, transact)
+          : "in memory";
+        if (rules === "in memory") mayUpload = false;
+        else checked = rules;
         if (mayUpload) uploader = await Uploader.begin(host, key, 0);
       }
       if (uploader === undefined) continue;
-      for (const each of waiting.splice(0)) {
+      for (const given of waiting.splice(0)) {
+        const each = checked === undefined ? given : await checked.accept(given);
+        sentSchema ??= each.schema;
         parts += await uploader.addRows(key, each, rows);
         rows += each.numRows;
       }
@@ -103,7 +121,7 @@ export async function uploadRows(
       return new Upload(key, batch.numRows, batch);
     }
     await uploader.finish();
-    return new Upload(key, rows, emptyBatchOf(schema), { uploader, parts });
+    return new Upload(key, rows, emptyBatchOf(sentSchema!), { uploader, parts, checked });
   } catch (error) {
     await uploader?.drop();
     throw error;

@@ -51,6 +51,7 @@ type TransactionMessage = {
   readonly epoch?: number | undefined;
   readonly rows?: readonly RowsRead[] | undefined;
   readonly uploads?: readonly UploadReference[] | undefined;
+  readonly guards?: readonly RuleGuard[] | undefined;
 };
 export type Transaction = ReturnType<typeof hooks.toTransaction>;
 export const Transaction: wire.Codec<Transaction> = {
@@ -68,6 +69,7 @@ export const Transaction: wire.Codec<Transaction> = {
     if (value.epoch) writer.presentUint(10, value.epoch);
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 11, RowsRead, item);
     for (const item of value.uploads ?? wire.NO_ITEMS) wire.writeNested(writer, 12, UploadReference, item);
+    for (const item of value.guards ?? wire.NO_ITEMS) wire.writeNested(writer, 13, RuleGuard, item);
   },
   read(reader) {
     let $isolation: TransactionMessage["isolation"] | undefined;
@@ -82,6 +84,7 @@ export const Transaction: wire.Codec<Transaction> = {
     let $epoch: TransactionMessage["epoch"] | undefined;
     let $rows: TransactionMessage["rows"] | undefined;
     let $uploads: TransactionMessage["uploads"] | undefined;
+    let $guards: TransactionMessage["guards"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -97,6 +100,7 @@ export const Transaction: wire.Codec<Transaction> = {
         case 10: seen = wire.once(reader, seen, 512, "Transaction.epoch"); $epoch = (reader.uint32()) || undefined; break;
         case 11: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(RowsRead.read)); break;
         case 12: $uploads = wire.append($uploads ?? wire.NO_ITEMS, reader.nested(UploadReference.read)); break;
+        case 13: $guards = wire.append($guards ?? wire.NO_ITEMS, reader.nested(RuleGuard.read)); break;
         default: throw reader.unsupported(`Transaction has field ${field}`);
       }
     }
@@ -104,8 +108,46 @@ export const Transaction: wire.Codec<Transaction> = {
     wire.rising($reads, (item) => item.key, "Transaction.reads");
     wire.rising($writes, (item) => item.key, "Transaction.writes");
     wire.rising($readBack, wire.itself, "Transaction.read_back");
-    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads };
+    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads, guards: $guards };
     return hooks.toTransaction(value);
+  },
+};
+
+export type RuleGuard = {
+  readonly key: string;
+  readonly definition: number;
+  readonly since?: wire.CommitTimestamp | undefined;
+  readonly ranges: readonly string[];
+  readonly parents: readonly string[];
+};
+export const RuleGuard: wire.Codec<RuleGuard> = {
+  write(writer, value) {
+    wire.writeText(writer, 1, value.key);
+    if (value.definition !== 0) writer.presentUint(2, value.definition);
+    if (value.since !== undefined) writer.presentUint(3, value.since);
+    for (const item of value.ranges) wire.writeText(writer, 4, item);
+    for (const item of value.parents) wire.writeText(writer, 5, item);
+  },
+  read(reader) {
+    let $key: RuleGuard["key"] | undefined;
+    let $definition: RuleGuard["definition"] = 0;
+    let $since: RuleGuard["since"] | undefined;
+    let $ranges: RuleGuard["ranges"] = wire.NO_ITEMS;
+    let $parents: RuleGuard["parents"] = wire.NO_ITEMS;
+    let seen = 0;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: seen = wire.once(reader, seen, 1, "RuleGuard.key"); $key = wire.checkKey(reader.string()); break;
+        case 2: seen = wire.once(reader, seen, 2, "RuleGuard.definition"); $definition = reader.uint(); break;
+        case 3: seen = wire.once(reader, seen, 4, "RuleGuard.since"); $since = reader.uint() as wire.CommitTimestamp; break;
+        case 4: $ranges = wire.append($ranges, reader.string()); break;
+        case 5: $parents = wire.append($parents, reader.string()); break;
+        default: throw reader.unsupported(`RuleGuard has field ${field}`);
+      }
+    }
+    if ($key === undefined) throw reader.malformed("RuleGuard has no key");
+    const value: wire.Mutable<RuleGuard> = { key: $key, definition: $definition, since: $since, ranges: $ranges, parents: $parents };
+    return value;
   },
 };
 

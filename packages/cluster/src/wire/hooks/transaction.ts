@@ -24,7 +24,7 @@ type TransactionMessage = Omit<ShardTransaction, "supportsTables"> & { readonly 
 
 export function fromTransaction(transaction: ShardTransaction): TransactionMessage {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = transaction;
-  const { epoch, rows, uploads } = transaction;
+  const { epoch, rows, uploads, guards } = transaction;
   const mergeVersion = versionOf(transaction);
   return {
     isolation,
@@ -39,12 +39,13 @@ export function fromTransaction(transaction: ShardTransaction): TransactionMessa
     epoch,
     rows,
     uploads,
+    guards,
   };
 }
 
 export function toTransaction(message: TransactionMessage): ShardTransaction {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = message;
-  const { mergeVersion, epoch, rows, uploads } = message;
+  const { mergeVersion, epoch, rows, uploads, guards } = message;
   if (mergeVersion < MERGE_VERSION || mergeVersion > TABLES_VERSION) throw otherMergeVersion(mergeVersion);
   const request: Mutable<ShardTransaction> = {
     isolation,
@@ -59,6 +60,7 @@ export function toTransaction(message: TransactionMessage): ShardTransaction {
   if (epoch !== undefined) request.epoch = epoch;
   if (rows !== undefined) request.rows = rows;
   if (uploads !== undefined) request.uploads = uploads;
+  if (guards !== undefined) request.guards = guards;
   if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
   checkTransaction(request);
   if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);

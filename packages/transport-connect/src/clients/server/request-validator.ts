@@ -133,9 +133,10 @@ export class RequestValidator {
   }
 
   #checkPart(shard: number, request: ShardTransaction): void {
-    const { reads, ranges, rows = [], writes, readBack, epoch } = request;
-    this.#checkSize(reads.length + writes.length + rowCount(rows), ranges.length);
-    this.#checkKeys(shard, epoch, [reads, rows, writes], ranges);
+    const { reads, ranges, rows = [], writes, readBack, epoch, guards = [] } = request;
+    const guarded = guards.reduce((sum, guard) => sum + guard.ranges.length + guard.parents.length, 0);
+    this.#checkSize(reads.length + writes.length + rowCount(rows) + guarded, ranges.length);
+    this.#checkKeys(shard, epoch, [reads, rows, writes, guards], ranges);
     // The transaction enters the log as it is, and these fields would stop a replica of an earlier release.
     if (rows.some((read) => read.takesRecords || read.takesShortSchema))
       refuse("only a read may choose the format of its response");

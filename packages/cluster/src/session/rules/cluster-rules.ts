@@ -1,0 +1,217 @@
+/** The reads and writes of the rules in a transaction on a cluster. */
+import type { MaybePromise, WriteOptions } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { andThen, type CellRow, type Cells, memoize } from "@khonsu/core/internal";
+import { BEFORE_ANY } from "@khonsu/core/isolation";
+import {
+  doRowsFit,
+  encodeDefinition,
+  encodeQuery,
+  type HeapGuard,
+  type IndexRange,
+  type OwnCommit,
+  type RuledTable,
+  type RuleStore,
+  Sequences,
+  type TableAccess,
+  type TableChange,
+  type TableDefinition,
+  type TableMetadata,
+} from "@khonsu/core/tables";
+import type { ConflictPolicy } from "@khonsu/core/transactions";
+import { chunksOf } from "@khonsu/core/values";
+import { ClusterError } from "../../errors.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
+import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
+import { hashOfRules } from "../../shard/tables/rule-guards.ts";
+import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { addRows } from "../tables/added-rows.ts";
+import { localTable } from "../tables/local-table.ts";
+import { ownMetadata } from "../tables/own-metadata.ts";
+import { prepareDefinition, requireDefinitions } from "../tables/own-tables.ts";
+import { ShardTable } from "../tables/shard-table.ts";
+import { MissingRead, TableOperation } from "../tables/table-operation.ts";
+import { declaredValue, putOf } from "../tables/whole-writes.ts";
+import { isByRow, lastRowsOf, replacesValue } from "../write-intent.ts";
+import { GuardLog, TableGuard } from "./guard-log.ts";
+
+/** The sessions of a client or of a node share their blocks. */
+const sequencesOf = memoize((_: ShardAccess) => new Sequences(true));
+
+export class ClusterRuleStore implements RuleStore {
+  readonly isLocal = false;
+  readonly writes: RuleStore["writes"];
+  readonly policy: ConflictPolicy;
+  readonly heap: HeapGuard;
+  readonly #state: ClusterState;
+  readonly #commit: OwnCommit;
+  readonly #guards = new GuardLog();
+
+  constructor(state: ClusterState, commit: OwnCommit) {
+    this.writes = state.writes;
+    this.policy = state.policy;
+    this.heap = state.host;
+    this.#state = state;
+    this.#commit = commit;
+    state.guards = this.#guards;
+  }
+
+  uniqueName(): string {
+    return `${this.#state.id}-${this.#state.host.randomId().toString(36)}`;
+  }
+
+  metadata(name: string): MaybePromise<TableMetadata | undefined> {
+    const state = this.#state;
+    // A replica in this process has it without a request.
+    if (!state.tables.isKnown(name)) localTable(state, name);
+    return andThen(ownMetadata(state, name), (metadata) => {
+      this.#guardOf(name);
+      return metadata;
+    });
+  }
+
+  guardRules(name: string): void {
+    this.#guardOf(name);
+  }
+
+  guardRange(name: string, range: IndexRange | undefined): void {
+    const { isolation, writes } = this.#state;
+    const write = writes.get(name);
+    if (replacesValue(write?.intent)) return;
+    const guard = this.#guardOf(name);
+    if (range === undefined) guard.addRange("");
+    // The shard certifies the reads themselves under serializable.
+    else if (isolation === "serializable") return;
+    // An index that the transaction has added or changed means nothing in the committed table.
+    else if (write?.ownsDefinition === true) guard.addRange(WHOLE_TABLE_QUERY);
+    else guard.addRange(encodeQuery({ ...range, isReverse: false, limit: Number.POSITIVE_INFINITY }));
+  }
+
+  hasParent(table: RuledTable, index: number, cells: Cells): MaybePromise<boolean> {
+    const state = this.#state;
+    const { name, keyColumn, primary } = table;
+    const query = table.indexes[index]!.lookupOf(cells, cells)!;
+    const key = index === 0 ? primary.keyOf(cells)! : undefined;
+    const lookUp = () =>
+      this.use(
+        table,
+        (open) =>
+          (key === undefined ? open.select(index, query, true)[0] : open.find(key, true)) !== undefined,
+      );
+    const lookUpGuarded = () =>
+      andThen(lookUp(), (isFound) => {
+        if (isFound) this.guardRange(name, query);
+        return isFound;
+      });
+    const intent = state.writes.get(name)?.intent;
+    if (!isByRow(intent, keyColumn)) return lookUpGuarded();
+    const own = lastRowsOf(intent, keyColumn);
+    // The write of a row conflicts with its deletion.
+    if (key !== undefined && own?.find(key) !== undefined) return lookUp();
+    const [guard, text] = [this.#guardOf(name), encodeQuery(query)];
+    if (guard.hasParent(text) && (own === undefined || key !== undefined)) return true;
+    // These reads are not recorded, so that a change of the parent's other columns is no conflict.
+    const rows: MaybePromise<readonly CellRow[] | undefined> =
+      key === undefined
+        ? andThen(state.tables.range(name, keyColumn, query, false), (range) => range?.rows)
+        : andThen(
+            state.fetchCells({ key: name, keyColumn, rows: [key], query: "" }),
+            ({ found }) => found?.rows,
+          );
+    return andThen(rows, (found) => {
+      const row = found?.[0];
+      if (row === undefined || own?.find(key ?? primary.keyOf(row)!) !== undefined) return lookUpGuarded();
+      guard.addParent(text);
+      return true;
+    });
+  }
+
+  use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {
+    const operation = new TableOperation(this.#state);
+    const attempt = () => step(this.#open(operation, table));
+    const first = operation.attempt(attempt);
+    return first instanceof MissingRead ? operation.finish(attempt, first) : first;
+  }
+
+  async readAll(name: string): Promise<readonly RecordBatch[]> {
+    const value = await this.#state.value(name, true);
+    if (value === undefined) throw redefined(name);
+    return chunksOf(value);
+  }
+
+  draw({ id }: { readonly id: string }, least: number, count: number): MaybePromise<number> {
+    return sequencesOf(this.#state.host.shards).take(id, least, count, this.#commit);
+  }
+
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {
+    addRows(this.#state, name, rows, isUpsert ? policy.keyColumn : undefined, policy);
+  }
+
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void {
+    putOf(this.#state, name, rows, options)();
+  }
+
+  async replaceTable(
+    name: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options: WriteOptions | undefined,
+  ): Promise<void> {
+    if (definition !== undefined) await requireDefinitions(this.#state, name);
+    this.put(name, undefined, options);
+    putOf(this.#state, name, declaredValue(name, rows, definition), options)();
+  }
+
+  async changeDefinition(name: string, change: TableChange): Promise<void> {
+    (await prepareDefinition(this.#state, name, change))();
+  }
+
+  async requireRules(name: string): Promise<void> {
+    if (!(await this.#state.tables.hasVersion(name, GUARDS_VERSION, true))) {
+      const why = "first upgrade all nodes of the cluster, which have to be reachable once";
+      throw new ClusterError(
+        "KHONSU_STORAGE_FORMAT",
+        `Cannot change the rules of ${JSON.stringify(name)}: ${why}`,
+      );
+    }
+    this.#guards.hasMetRules = true;
+    this.#guardOf(name);
+  }
+
+  noteRefusal(name: string, error: unknown): unknown {
+    return this.#state.tables.noteRefusal(name, error);
+  }
+
+  #open(operation: TableOperation, { name, keyColumn, schema, definition }: RuledTable): TableAccess {
+    const open = localTable(this.#state, name) ?? new ShardTable(operation, name, keyColumn, schema);
+    const { definition: found, schema: columns } = open.table;
+    const isSame = found !== undefined && encodeDefinition(found) === encodeDefinition(definition);
+    // Under read committed a read may bring a newer table, in which cells have other positions.
+    if (!isSame || !doRowsFit(schema, columns)) throw redefined(name);
+    return open;
+  }
+
+  #guardOf(key: string): TableGuard {
+    let guard = this.#guards.tables.get(key);
+    if (guard !== undefined) return guard;
+    const { isolation, reads, tables, writes } = this.#state;
+    // An earlier write has not passed the rules, so the table must have none.
+    const isWritten = (writes.get(key)?.intent.kind ?? "ensure") !== "ensure";
+    const stored = isWritten ? undefined : tables.known(key)?.definition;
+    const definition = hashOfRules(stored && encodeDefinition(stored));
+    const since =
+      isolation === "read-committed"
+        ? (tables.metadataVersion(key) ?? reads.get(key)?.version ?? BEFORE_ANY)
+        : undefined;
+    guard = new TableGuard({ key, definition, since });
+    this.#guards.tables.set(key, guard);
+    this.#guards.hasMetRules ||= definition !== 0;
+    return guard;
+  }
+}
+
+function redefined(name: string): ClusterError {
+  const message = `Another transaction has changed the definition of ${JSON.stringify(name)}`;
+  return new ClusterError("KHONSU_WRITE_CONFLICT", message, { retryable: true });
+}

@@ -1,0 +1,111 @@
+/**
+ * Applies the rules to an upload as it streams (TB-22). The client then keeps only the distinct values that
+ * the rows refer to. Rows that have to be compared with stored ones, or with each other, are not streamed.
+ */
+import { KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import {
+  batchTableOf,
+  CheckedBatches,
+  conformGiven,
+  encodeDefinition,
+  type LoadOptions,
+  needsRules,
+  omittedBy,
+  RuledTable,
+  ruledTransactionOf,
+  type TransactionRules,
+} from "@khonsu/core/tables";
+import { mergePolicy, upsertPolicy } from "@khonsu/core/transactions";
+
+export type Transact = <T>(body: (tx: TransactionContext) => MaybePromise<T>) => Promise<T>;
+
+export class CheckedUpload {
+  readonly batches: CheckedBatches;
+  /** Undefined if the rows suit every mode. */
+  readonly mode: LoadOptions["mode"];
+  readonly #transact: Transact;
+
+  private constructor(table: RuledTable, mode: LoadOptions["mode"], transact: Transact) {
+    this.batches = new CheckedBatches(table);
+    this.mode = mode;
+    this.#transact = transact;
+  }
+
+  /** Undefined if no rule applies, and "in memory" if the transaction has to see the rows. */
+  static async begin(
+    key: string,
+    first: RecordBatch,
+    mode: LoadOptions["mode"],
+    transact: Transact,
+  ): Promise<CheckedUpload | "in memory" | undefined> {
+    if (mode === "replace") return undefined;
+    const metadata = await transact((tx) => batchTableOf(tx, key)!.metadata());
+    if (!needsRules(metadata, first)) return undefined;
+    const table = RuledTable.of(key, metadata!.schema, metadata!.definition!);
+    const { referrers } = table.rules;
+    const has = (position: number) => first.schema.names.includes(table.schema.names[position]!);
+    const isComplete = omittedBy(first, table).length === 0 && table.ruledPositions.every(has);
+    const keepsValues =
+      referrers.length === 0 || mode === "append" || (mode === "upsert" && !table.mayLoseValues);
+    if (!keepsValues || referrers.includes(key) || !(isComplete || mode === "append" || mode === "write"))
+      return "in memory";
+    return new CheckedUpload(table, mode, transact);
+  }
+
+  /** The rows to send. @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_SCHEMA_MISMATCH` */
+  async accept(batch: RecordBatch): Promise<RecordBatch> {
+    const { table } = this.batches;
+    const complete = (tx: TransactionContext) =>
+      ruledTransactionOf(tx).withRules!((rules) => (rules as TransactionRules).complete(table, batch));
+    const rows =
+      omittedBy(batch, table).length === 0 ? conformGiven(table, batch) : await this.#transact(complete);
+    this.batches.add(rows);
+    return rows;
+  }
+}
+
+/** As `loadRows`, for uploaded rows. @param empty has their columns */
+export async function loadByRules(
+  rules: TransactionRules,
+  key: string,
+  empty: RecordBatch,
+  checked: CheckedUpload | undefined,
+  { mode = "write", definition, isRestore = false, ...given }: LoadOptions,
+): Promise<void> {
+  const { store } = rules;
+  const refuse = (why: string) => refusal(key, why);
+  if (mode === "replace") {
+    if (definition?.rules !== undefined && !isRestore) throw refuse("add the rules after the rows");
+    return rules.replaceTable(key, empty, definition, given, isRestore);
+  }
+  if (mode !== "write" && mode !== "append" && mode !== "upsert") throw refuse(`there is no mode ${mode}`);
+  const stored = (await store.metadata(key))?.definition;
+  const table = checked?.batches.table;
+  if (stored?.rules !== undefined) {
+    if (table === undefined || encodeDefinition(table.definition) !== encodeDefinition(stored))
+      refuseUnchecked(key);
+    if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
+    rules.oblige(checked!.batches.obligations(true));
+  }
+  const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
+  if (mode === "write") store.put(key, empty, options);
+  else
+    store.add(
+      key,
+      empty,
+      (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options),
+      mode === "upsert",
+    );
+}
+
+export function refuseUnchecked(key: string): never {
+  throw refusal(key, "they were not checked by the rules that it has now. Upload them again");
+}
+
+function refusal(key: string, why: string): KhonsuError {
+  return new KhonsuError(
+    "KHONSU_INVALID_OPTION",
+    `Cannot load the uploaded rows into ${JSON.stringify(key)}: ${why}`,
+  );
+}

@@ -1,0 +1,49 @@
+/** The writes of a transaction on a cluster that replace or delete the value of a key. */
+import type { WriteOptions } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { checkCount } from "@khonsu/core/internal";
+import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { declaredTable, type TableDefinition, withDefinition } from "@khonsu/core/tables";
+import { checkExpectation, mergePolicy } from "@khonsu/core/transactions";
+import type { StoredValue } from "@khonsu/core/values";
+import type { ClusterState } from "../cluster-state.ts";
+import { ownValue } from "./own-metadata.ts";
+
+/** Indexing this many rows takes some tens of milliseconds. */
+const CHECKED_ROWS_MAX = 16_384;
+
+/**
+ * Checks the options, and returns the write to make.
+ *
+ * @param value undefined deletes the key
+ */
+export function putOf(
+  state: ClusterState,
+  key: string,
+  value: StoredValue | undefined,
+  options: WriteOptions | undefined,
+): () => void {
+  if (options !== undefined) checkExpectation(options);
+  const { ifVersion, ifAbsent } = options ?? {};
+  const given = ifVersion ?? (ifAbsent === true ? 0 : undefined);
+  // The encoding would round any other number, or make an entry that cannot be decoded.
+  const expected = given === undefined ? given : (checkCount("ifVersion", Number(given)) as CommitTimestamp);
+  const policy = mergePolicy(state.policy, options);
+  return () => {
+    // The shard applies the committed definition. One that the transaction has changed is sent with the rows.
+    const isRedefined = value !== undefined && state.writes.get(key)?.ownsDefinition === true;
+    const own = isRedefined ? ownValue(state, key, value) : value;
+    const intent = own === undefined ? ({ kind: "delete" } as const) : ({ kind: "put", value: own } as const);
+    state.setWrite(key, intent, policy, { expected, isContinued: false });
+  };
+}
+
+/** SQL runs in a node, which must not stop to index a large table. The shard checks it in slices. */
+export function declaredValue(
+  key: string,
+  rows: RecordBatch,
+  definition: TableDefinition | undefined,
+): StoredValue {
+  if (definition === undefined) return rows;
+  return (rows.numRows <= CHECKED_ROWS_MAX ? declaredTable : withDefinition)(rows, definition, key);
+}

@@ -1,0 +1,67 @@
+/**
+ * A shard evaluates no rule. It certifies that a writer has checked its rows under the table's definition,
+ * and that what the writer read for that still holds (TB-19, TB-23).
+ */
+import { isKhonsuError } from "@khonsu/core";
+import { decodeQuery, isTextWithRules } from "@khonsu/core/tables";
+import { type Rows, xxHash32 } from "@khonsu/core/values";
+import { isOutdated, sinceVersion } from "../row-conflicts.ts";
+import type { RuleGuard, ShardTransaction } from "../transaction.ts";
+import type { Versions } from "../versions.ts";
+
+const HASHES_MAX = 1024;
+const hashes = new Map<string, number>();
+
+/** Identifies an encoded definition in 52 bits. It is 0 for all that have no rules. */
+export function hashOfRules(definition: string | undefined): number {
+  if (definition === undefined || !isTextWithRules(definition)) return 0;
+  let hash = hashes.get(definition);
+  if (hash === undefined) {
+    const bytes = new TextEncoder().encode(definition);
+    hash = 1 + (xxHash32(bytes, 1) >>> 12) * 2 ** 32 + (xxHash32(bytes, 2) >>> 0);
+    if (hashes.size === HASHES_MAX) hashes.clear();
+    hashes.set(definition, hash);
+  }
+  return hash;
+}
+
+/** The first table whose rules are not those that the transaction names. A released client names none. */
+export function tableWithOtherRules(
+  { guards, writes }: ShardTransaction,
+  versions: Versions,
+): string | undefined {
+  const hashOf = (key: string) => hashOfRules(versions.newest(key)?.value?.definition);
+  for (const { key, operation } of writes)
+    if (operation.kind !== "ensure" && hashOf(key) !== 0 && !guards?.some((guard) => guard.key === key))
+      return key;
+  return guards?.find(({ key, definition }) => hashOf(key) !== definition)?.key;
+}
+
+/** The first table in which a range has changed, or a parent is gone. */
+export function tableWithBrokenGuard(
+  { guards, snapshot }: ShardTransaction,
+  versions: Versions,
+): string | undefined {
+  return guards?.find((guard) => {
+    const { key, ranges } = guard;
+    const since = guard.since === undefined ? snapshot : sinceVersion(versions, key, guard.since);
+    const keyColumn = versions.newest(key)?.value?.keyColumn ?? "";
+    const hasChanged = (query: string) =>
+      since === undefined || isOutdated(versions, { key, keyColumn, rows: [], query }, since);
+    return ranges.some(hasChanged) || !hasParents(guard, versions);
+  })?.key;
+}
+
+function hasParents({ key, parents }: RuleGuard, versions: Versions): boolean {
+  if (parents.length === 0) return true;
+  const value = versions.newest(key)?.value;
+  if (value?.definition === undefined) return false;
+  try {
+    const table = value.decode() as Rows;
+    return parents.every((query) => table.selectCells({ ...decodeQuery(query), limit: 1 }, key).length > 0);
+  } catch (error) {
+    // A query that does not match the table finds no row on any replica.
+    if (isKhonsuError(error)) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * How the handles of a transaction reach the folder `rules/`, to which they pass writes of tables with rules.
+ */
+import type { Data, RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { CellBinding } from "../engine/cell-binding.ts";
+import type { CellRow } from "../engine/cells/cell.ts";
+import type { Table } from "../engine/table.ts";
+import type { TableRules } from "../row-codec/rules.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { type AlterOptions, type Define, sqlDefaultsOf } from "../table/table-change.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import type { TableMetadata } from "./table-metadata.ts";
+
+/** @internal */
+export interface BatchChanges {
+  readonly deleted: readonly KeyValue[];
+  readonly puts: RecordBatch;
+  /** Whether the rows may lack columns, which then keep their values. */
+  readonly isPartial: boolean;
+  readonly isInsert: (key: KeyValue | null) => boolean;
+}
+
+/**
+ * Each method changes nothing if it fails. If it returns a promise, the transaction's later operations have
+ * to wait for that. The methods for single rows take a declared table, and have read their arguments when
+ * they return.
+ *
+ * @internal
+ */
+export interface RuleKeeper {
+  /** Returns the key if one of its columns has a default. */
+  insert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown>;
+  upsert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<void>;
+  update(
+    table: Table,
+    binding: CellBinding,
+    key: unknown,
+    changes: object,
+    policy: ConflictPolicy,
+  ): MaybePromise<boolean>;
+  delete(table: Table, binding: CellBinding, key: KeyValue, policy: ConflictPolicy): MaybePromise<void>;
+  deleteFound(
+    table: Table,
+    binding: CellBinding,
+    rows: readonly CellRow[],
+    policy: ConflictPolicy,
+  ): MaybePromise<void>;
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void>;
+  /** @param rows undefined drops the table */
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void>;
+  /** As `BatchTable.replace`. @param changes have no rows to put if these are many */
+  replaceRows(
+    name: string,
+    before: RecordBatch,
+    after: RecordBatch,
+    changes: BatchChanges,
+  ): MaybePromise<void>;
+  replaceTable(
+    name: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options: WriteOptions | undefined,
+    isRestore: boolean,
+  ): MaybePromise<void>;
+  define(name: string, change: Define, wanted: TableRules | undefined): MaybePromise<void>;
+  alter(name: string, options: AlterOptions): MaybePromise<void>;
+  rewrite(name: string, rows: RecordBatch, key: readonly string[]): MaybePromise<void>;
+  rename(from: string, to: string): MaybePromise<void>;
+  /** Verifies the references that the writes so far have left open. */
+  verify(skipsDeferred: boolean): MaybePromise<void>;
+  verifyRestored(name: string): MaybePromise<void>;
+  generate(name: string, column: string, count: number): MaybePromise<Data>;
+  nextValues(name: string, column: string, count: number): MaybePromise<number>;
+}
+
+/** The members that the transactions of this project's stores have for rules. @internal */
+export interface RuledTransaction {
+  /** Calls `use` after the earlier operations. Later ones wait for its result. */
+  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
+  verifyReferences(skipsDeferred: boolean): MaybePromise<void>;
+  /** The rules of a table, as far as they are known without a request. */
+  knownRules(key: string): TableRules | undefined;
+}
+
+/** @internal */
+export function ruledTransactionOf(tx: TransactionContext): Partial<RuledTransaction> {
+  return tx as Partial<RuledTransaction>;
+}
+
+/**
+ * Verifies the references of the writes so far, as the commit would. A failure leaves the writes in place.
+ *
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+ * @internal
+ */
+export function verifyReferences(tx: TransactionContext, { skipsDeferred = false } = {}): MaybePromise<void> {
+  return ruledTransactionOf(tx).verifyReferences?.(skipsDeferred);
+}
+
+/**
+ * Whether a write has to pass the rules. That includes rows which omit a required column with a default of
+ * SQL.
+ *
+ * @internal
+ */
+export function needsRules(table: Omit<TableMetadata, "keyColumn"> | undefined, rows?: RecordBatch): boolean {
+  if (table?.definition === undefined) return false;
+  if (table.definition.rules !== undefined) return true;
+  return (
+    rows !== undefined &&
+    sqlDefaultsOf(table.schema).some(({ column }) => !rows.schema.names.includes(column))
+  );
+}

@@ -1,0 +1,155 @@
+/** The writes of batches under the rules of a table. The caller undoes one that fails. */
+import { type RecordBatch, Schema } from "apache-arrow";
+import { checkRows } from "../arrow/checks/check-rows.ts";
+import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
+import { keysIn } from "../engine/batch-keys.ts";
+import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
+import { type Cells, withMissingCells } from "../engine/cells/cell.ts";
+import { LOOKUPS_MAX, writeRows } from "../row-api/batch-table.ts";
+import { HEAP_BYTES } from "../row-api/heap-use.ts";
+import type { BatchChanges } from "../row-api/rule-keeper.ts";
+import { conformBatch } from "../table/conform.ts";
+import { assertKeyedBy } from "../table/definition.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
+import { cascade, type RowMove } from "./cascades.ts";
+import { omittedBy, withDefaults } from "./defaults.ts";
+import { each, type Flow, wait } from "./flow.ts";
+import { CheckedBatches } from "./references.ts";
+import { type RowWrite, storedRow } from "./row-writes.ts";
+import { ALL_ROWS, guardedRows, type RuleStore } from "./rule-store.ts";
+import type { RuledTable } from "./ruled-table.ts";
+
+/**
+ * The columns of the batch with the types of the table's. It may still lack some.
+ *
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_INVALID_BATCH`
+ * @internal
+ */
+export function conformGiven({ name, schema }: RuledTable, batch: RecordBatch): RecordBatch {
+  checkRows(batch);
+  const { fields } = declaredSchema(schema);
+  const given = fields.filter((field) => batch.schema.names.includes(field.name));
+  return conformBatch(new Schema(given.length === 0 ? fields : given), batch, name, { isPartial: true });
+}
+
+/** `append`, or `upsert` by the key. */
+export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean): Flow<void> {
+  const { store, obligations, table, policy } = write;
+  if (isUpsert && policy.isKeyColumnRequired)
+    assertKeyedBy(table.definition, table.keyColumn, policy.keyColumn!, table.name);
+  const batch = conformGiven(table, given);
+  const has = (position: number) => batch.schema.names.includes(table.schema.fields[position]!.name);
+  const hasKey = table.primary.positions.every(has);
+  const isBlind =
+    omittedBy(batch, table).length === 0 && table.ruledPositions.every(has) && !table.mayLoseValues;
+  const olds = isUpsert && hasKey && !isBlind ? yield* storedRows(store, table, batch) : undefined;
+  const oldOf = olds && ((row: number) => olds[row]);
+  const rows = yield* withDefaults(store, table, batch, oldOf);
+  for (const obligation of new CheckedBatches(table).add(rows, oldOf).obligations())
+    obligations.add(obligation);
+  if (olds !== undefined && rows.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function") {
+    // The conflicts of these rows certify the stored cells.
+    yield* writeChanges(write, { deleted: [], puts: rows, isPartial: true, isInsert: () => false });
+  } else {
+    if (olds !== undefined) store.guardRange(table.name, ALL_ROWS);
+    store.add(
+      table.name,
+      rows,
+      { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true },
+      isUpsert,
+    );
+  }
+  if (olds === undefined || !table.mayLoseValues) return;
+  const read = table.readerOf(rows);
+  const moves = olds.flatMap((old, row) => (old ? [{ old, now: withMissingCells(read(row), old) }] : []));
+  yield* cascade(store, obligations, table, moves);
+}
+
+function* writeChanges({ store, table, policy }: RowWrite, changes: BatchChanges): Flow<void> {
+  yield* wait(store.use(table, (open) => writeRows(open, changes, policy, store.writes)));
+}
+
+/** For each row of the batch, the stored row with its key. */
+function* storedRows(store: RuleStore, table: RuledTable, batch: RecordBatch): Flow<(Cells | undefined)[]> {
+  store.heap?.checkHeap(batch.numRows * HEAP_BYTES.mappedKey);
+  const keys = keysIn(batch, table.keyColumn, table.name);
+  if (keys.length <= LOOKUPS_MAX || store.isLocal)
+    return yield* each(keys, (key) => (key === null ? undefined : storedRow(store, table, key)));
+  const wanted = new Set(keys);
+  const found = (yield* guardedRows(store, table.name)).flatMap((stored) =>
+    table.rowsOf(stored, (cells) => wanted.has(table.primary.keyOf(cells))),
+  );
+  const byKey = new Map(found.map((cells) => [table.primary.keyOf(cells), cells]));
+  return keys.map((key) => byKey.get(key));
+}
+
+/** `write`, which deletes the rows that the batch lacks. */
+export function* putBatch(
+  write: RowWrite,
+  given: RecordBatch,
+  options: WriteOptions | undefined,
+): Flow<void> {
+  const { store, obligations, table } = write;
+  const rows = yield* withDefaults(store, table, conformGiven(table, given));
+  for (const obligation of new CheckedBatches(table).add(rows).obligations()) obligations.add(obligation);
+  const stored = table.rules.referrers.length === 0 ? [] : yield* guardedRows(store, table.name);
+  store.put(table.name, rows, optionsFor(table, options));
+  if (stored.length === 0) return;
+  store.heap?.checkHeap(
+    stored.reduce((sum, { numRows }) => sum + numRows, rows.numRows) * HEAP_BYTES.mappedKey,
+  );
+  const rowOfKey = new Map<KeyValue | null, number>(
+    keysIn(rows, table.keyColumn, table.name).map((key, row) => [key, row]),
+  );
+  const readNew = table.readerOf(rows);
+  const moves: RowMove[] = [];
+  for (const batch of stored) {
+    const read = table.readerOf(batch);
+    for (let row = 0; row < batch.numRows; row++) {
+      const old = read(row);
+      const kept = rowOfKey.get(table.primary.keyOf(old));
+      if (kept === undefined) moves.push({ old, now: "deleted" });
+      else if (table.mayLoseValues) moves.push({ old, now: readNew(kept) });
+    }
+  }
+  yield* cascade(store, obligations, table, moves);
+}
+
+/** As `policyFor`, for a write of the whole table. */
+export function optionsFor(
+  table: RuledTable | undefined,
+  options: WriteOptions | undefined,
+): WriteOptions | undefined {
+  return table?.isStrict === true ? { ...options, onConflict: "fail" } : options;
+}
+
+/**
+ * A statement of SQL, as `BatchTable.replace` describes it. References that are not deferred hold after it.
+ */
+export function* replaceBatch(
+  write: RowWrite,
+  before: RecordBatch,
+  after: RecordBatch,
+  changes: BatchChanges,
+): Flow<void> {
+  const { store, obligations, table, policy } = write;
+  const from = obligations.size;
+  yield* writeChanges(write, changes);
+  if (changes.puts.numRows < after.numRows) {
+    const byKey = { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true };
+    store.add(table.name, after, byKey, before.numRows > 0);
+  }
+  const [readOld, readNew] = [table.readerOf(before), table.readerOf(after)];
+  const oldOf = (row: number) => (row < before.numRows ? readOld(row) : undefined);
+  for (const obligation of new CheckedBatches(table).add(after, oldOf).obligations())
+    obligations.add(obligation);
+  const moves: RowMove[] = [];
+  for (let row = 0; row < before.numRows && table.rules.referrers.length > 0; row++) {
+    const old = readOld(row);
+    if (row < after.numRows) moves.push({ old, now: withMissingCells(readNew(row), old) });
+    else moves.push({ old, now: after.numRows === 0 ? "deleted" : "replaced" });
+  }
+  if (moves.length > 0) yield* cascade(store, obligations, table, moves);
+  yield* obligations.verify(from, true);
+}

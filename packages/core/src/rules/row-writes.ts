@@ -1,0 +1,168 @@
+/** The writes of `tx.table` under the rules of a table. Each changes nothing if it fails. */
+import type { KeyValue } from "../arrow/key-value.ts";
+import { columnMismatch } from "../arrow/schema.ts";
+import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
+import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
+import { cellsOf } from "../engine/table-reader.ts";
+import type { TableAccess } from "../row-api/table-access.ts";
+import { checkUnique } from "../row-api/table-ranges.ts";
+import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import { cascade } from "./cascades.ts";
+import { aboveLargest, drawFree, type SequenceFiller, withinRange } from "./defaults.ts";
+import { type Flow, wait } from "./flow.ts";
+import type { Obligations } from "./references.ts";
+import { atomically, type RuleStore } from "./rule-store.ts";
+import type { Filler, RuledTable } from "./ruled-table.ts";
+
+/** What the writes of one call have in common. */
+export interface RowWrite {
+  readonly store: RuleStore;
+  readonly obligations: Obligations;
+  readonly table: RuledTable;
+  readonly policy: ConflictPolicy;
+  /** As in `PendingRow`. */
+  readonly nullFields: PendingRow["nullFields"];
+}
+
+/**
+ * Adds a row, with defaults for the cells that it lacks. Returns its cells.
+ *
+ * @param isInsert false if the caller has found that no row has its key, and the commit checks unique indexes
+ */
+export function* addRow(
+  write: RowWrite,
+  given: Cells,
+  fillers: readonly Filler[],
+  isInsert: boolean,
+): Flow<Cells> {
+  const { store, table } = write;
+  const cells = given.slice() as (Cell | undefined)[];
+  let inKey: SequenceFiller | undefined;
+  for (const filler of fillers) {
+    const { position, sequence } = filler;
+    if (cells[position] !== undefined) continue;
+    if (sequence === undefined) cells[position] = filler.make();
+    else if (inKey === undefined && table.primary.positions.includes(position)) inKey = filler;
+    else cells[position] = yield* drawFree(store, table, filler, 1);
+  }
+  for (let least = inKey?.sequence.start; ; least = yield* aboveLargest(store, table, inKey)) {
+    if (inKey !== undefined) {
+      const drawn = store.draw(inKey.sequence, least!, 1);
+      cells[inKey.position] = withinRange(
+        table,
+        inKey,
+        drawn instanceof Promise ? yield* wait(drawn) : drawn,
+      );
+    }
+    checkComplete(table, cells);
+    table.check(cells);
+    const adding = store.use(table, (open) => tryAdding(write, open, cells, isInsert));
+    if (adding instanceof Promise ? yield* wait(adding) : adding) break;
+    if (inKey === undefined)
+      throw constraintViolated(table.name, PRIMARY_KEY, table.show(table.primary.positions, cells));
+  }
+  write.obligations.addRow(table, cells, undefined);
+  return cells;
+}
+
+function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells: Cells): void {
+  for (let i = 0; i < cells.length; i++)
+    if (cells[i] === undefined && (!fields[i]!.nullable || primary.positions.includes(i)))
+      throw columnMismatch(name, fields[i], undefined);
+}
+
+/** Returns false if the key is taken. */
+function tryAdding(write: RowWrite, open: TableAccess, cells: Cells, isInsert: boolean): boolean {
+  const row = pendingRow(write, write.table.primary.keyOf(cells)!, cells);
+  if (isInsert) {
+    if (open.find(row.key!, true) !== undefined) return false;
+    checkUnique(open, row.key!, cells, undefined);
+    row.origin = "insert";
+  }
+  open.write(row, write.policy);
+  return true;
+}
+
+function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cells | undefined): PendingRow {
+  const row = new PendingRow(key, cells, -1, policy.onConflict as RowResolution);
+  if (nullFields !== undefined) row.nullFields = nullFields;
+  return row;
+}
+
+/**
+ * A write of the row conflicts with any later commit of it, so that these cells are certified too (TB-21).
+ */
+export function storedRow(
+  store: RuleStore,
+  table: RuledTable,
+  key: KeyValue,
+): MaybePromise<CellRow | undefined> {
+  return store.use(table, (open) => {
+    const found = open.find(key, true);
+    return found === undefined ? undefined : cellsOf(open.table, found);
+  });
+}
+
+export function* upsertRow(write: RowWrite, cells: Cells, fillers: readonly Filler[]): Flow<void> {
+  const { store, table } = write;
+  const hasKey = table.primary.positions.every((position) => cells[position] !== undefined);
+  // A complete row depends on the stored one only if it may take a value that another table refers to.
+  const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
+  const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
+  const old = key === undefined ? undefined : yield* wait(storedRow(store, table, key));
+  if (old === undefined) yield* addRow(write, cells, fillers, !hasKey);
+  else yield* changeRow(write, key!, old, cells, false);
+}
+
+export function* updateRow(write: RowWrite, key: KeyValue, cells: Cells): Flow<boolean> {
+  const old = yield* wait(storedRow(write.store, write.table, key));
+  if (old !== undefined) yield* changeRow(write, key, old, cells, true);
+  return old !== undefined;
+}
+
+function* changeRow(
+  write: RowWrite,
+  key: KeyValue,
+  old: CellRow,
+  cells: Cells,
+  checksUnique: boolean,
+): Flow<void> {
+  const { store, obligations, table, policy } = write;
+  const now = withMissingCells(cells, old);
+  table.check(now);
+  function* change(): Flow<void> {
+    yield* wait(
+      store.use(table, (open) => {
+        if (checksUnique && open.table.hasUniqueCell(cells)) checkUnique(open, key, cells, old);
+        const isWhole =
+          open.writesWholeRows || policy.onConflict === "replace" || policy.onConflict === "append";
+        open.write(pendingRow(write, key, isWhole ? now : cells), policy);
+      }),
+    );
+    obligations.addRow(table, now, old);
+    if (table.mayLoseValues) yield* cascade(store, obligations, table, [{ old, now }]);
+  }
+  yield* table.mayLoseValues ? atomically(store, change()) : change();
+}
+
+export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
+  const { store, table, policy } = write;
+  if (table.rules.referrers.length === 0)
+    return yield* wait(store.use(table, (open) => open.write(pendingRow(write, key, undefined), policy)));
+  const old = yield* wait(storedRow(store, table, key));
+  if (old !== undefined) yield* atomically(store, deleteRows(write, [old]));
+}
+
+/** Call it above a savepoint. @param rows that the transaction has read */
+export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<void> {
+  const { store, obligations, table, policy } = write;
+  yield* wait(
+    store.use(table, (open) => {
+      for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);
+    }),
+  );
+  const moves = rows.map((old) => ({ old, now: "deleted" }) as const);
+  yield* cascade(store, obligations, table, moves);
+}

@@ -1,0 +1,102 @@
+/**
+ * What the rules need from a transaction of one kind of store. No method applies a rule, or waits in a queue.
+ */
+import type { RecordBatch } from "apache-arrow";
+import type { Cells } from "../engine/cells/cell.ts";
+import type { Savepoints } from "../engine/row-buffer.ts";
+import type { HeapGuard } from "../row-api/heap-use.ts";
+import type { TableAccess } from "../row-api/table-access.ts";
+import type { TableMetadata } from "../row-api/table-metadata.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { FIRST, type IndexRange, LAST } from "../table/index-range.ts";
+import type { TableChange } from "../table/table-change.ts";
+import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
+import type { UndoableWrites } from "../transaction/transaction-state.ts";
+import { type Flow, wait } from "./flow.ts";
+import { RuledTable, type Sequence } from "./ruled-table.ts";
+
+/** @internal */
+export interface RuleStore {
+  /** Whether the tables are in this thread, so that a lookup needs no request. */
+  readonly isLocal: boolean;
+  readonly writes: UndoableWrites & Savepoints;
+  readonly policy: ConflictPolicy;
+  readonly heap: HeapGuard | undefined;
+  /** A name that no other call in any store returns. */
+  uniqueName(): string;
+  /** The table for this transaction. It calls `guardRules`. */
+  metadata(name: string): MaybePromise<TableMetadata | undefined>;
+  /**
+   * The commit fails unless the table then has the rules under which the transaction first wrote it (TB-19).
+   */
+  guardRules(name: string): void;
+  /**
+   * The commit fails if another one has changed rows in the range since now, at every isolation level
+   * (TB-23).
+   *
+   * @param range undefined for only the columns and the definition
+   */
+  guardRange(name: string, range: IndexRange | undefined): void;
+  /**
+   * Whether a row has these values in a unique index. If so, the commit fails only if none has them then.
+   *
+   * @param index the number of the index
+   */
+  hasParent(table: RuledTable, index: number, cells: Cells): MaybePromise<boolean>;
+  /** Runs a step on the rows. It may run again if a read was missing, so it does all its reads first. */
+  use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T>;
+  /** All rows, in at least one batch. The table must exist. */
+  readAll(name: string): MaybePromise<readonly RecordBatch[]>;
+  /** As `Sequences.take`. */
+  draw(sequence: Sequence, least: number, count: number): MaybePromise<number>;
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void;
+  /** @param rows undefined deletes the key */
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void;
+  replaceTable(
+    name: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options: WriteOptions | undefined,
+  ): MaybePromise<void>;
+  changeDefinition(name: string, change: TableChange): MaybePromise<void>;
+  /** Rejects unless every replica of the table can store rules. */
+  requireRules(name: string): MaybePromise<void>;
+  /** Records the reads that an error may depend on, and returns the error (RW-21). */
+  noteRefusal(name: string, error: unknown): unknown;
+}
+
+/** @internal */
+export const ALL_ROWS: IndexRange = { index: "", low: FIRST, high: LAST };
+
+/** Undefined unless the table is declared. */
+export function* tableIn(store: RuleStore, name: string): Flow<RuledTable | undefined> {
+  const found = store.metadata(name);
+  const metadata = found instanceof Promise ? yield* wait(found) : found;
+  return metadata?.definition && RuledTable.of(name, metadata.schema, metadata.definition);
+}
+
+/** All rows, which no other commit may change before this one. */
+export function* guardedRows(store: RuleStore, name: string): Flow<readonly RecordBatch[]> {
+  store.guardRange(name, ALL_ROWS);
+  return yield* wait(store.readAll(name));
+}
+
+/** Undoes the writes of a flow that fails (TB-7). */
+export function* atomically<T>({ writes }: RuleStore, flow: Flow<T>): Flow<T> {
+  const mark = writes.savepoint();
+  try {
+    return yield* flow;
+  } catch (error) {
+    writes.rollbackTo(mark);
+    throw error;
+  } finally {
+    writes.release();
+  }
+}
+
+/** TB-25: any other policy would change a write after it was verified. */
+export function policyFor(table: RuledTable, policy: ConflictPolicy): ConflictPolicy {
+  return table.isStrict && policy.onConflict !== "fail" ? failOnConflict(policy) : policy;
+}

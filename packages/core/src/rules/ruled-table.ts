@@ -1,0 +1,289 @@
+/** The rules of one table, bound to the positions and types of its columns. */
+import { DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
+import { sameSchema } from "../arrow/same-schema.ts";
+import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
+import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { IndexLayout } from "../engine/indexes/index-layout.ts";
+import { tableLayoutOf } from "../engine/table-layout.ts";
+import { KhonsuError } from "../errors.ts";
+import { keyNameOf } from "../row-codec/composite-key.ts";
+import type { SomeRowType } from "../row-codec/row-type.ts";
+import {
+  type ColumnDefault,
+  columnsOfCondition,
+  NO_RULES,
+  type Reference,
+  type TableRules,
+} from "../row-codec/rules.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import { showKey } from "../table/key-column.ts";
+import { definitionRefusal, sqlDefaultsOf } from "../table/table-change.ts";
+import { compileCondition, type Test } from "./conditions.ts";
+import { generatorOf } from "./generated-values.ts";
+
+export type Sequence = Extract<ColumnDefault, { kind: "sequence" }>;
+
+/** The default of a column. */
+export type Filler = { readonly position: number } & (
+  | { readonly make: () => Cell; readonly sequence?: undefined }
+  /** `isNew`: the stored rows lack the column, so no value is taken. */
+  | { readonly sequence: Sequence; readonly isNew?: boolean }
+);
+
+/** The columns of a reference in one of its tables, and the index that begins with them. */
+export interface ReferenceEnd {
+  /** In the order of the reference. */
+  readonly positions: readonly number[];
+  readonly index: number;
+}
+
+export interface BoundReference extends ReferenceEnd {
+  readonly reference: Reference;
+}
+
+/** The defaults for the rows of a row type. */
+interface TypeDefaults {
+  readonly type: SomeRowType;
+  readonly fillers: readonly Filler[];
+  /** For each column of the row type, whether it has one. */
+  readonly mayOmit: readonly boolean[];
+  readonly hasKeyDefault: boolean;
+}
+
+const known = new WeakMap<TableDefinition, Map<string, RuledTable>>();
+
+/** @internal */
+export class RuledTable {
+  readonly name: string;
+  readonly schema: Schema;
+  readonly definition: TableDefinition;
+  readonly rules: TableRules;
+  readonly keyColumn: string;
+  /** The primary key, and then the indexes of the definition. */
+  readonly indexes: readonly IndexLayout[];
+  readonly fillers: readonly Filler[];
+  readonly references: readonly BoundReference[];
+  /** The columns of the checks and the references. */
+  readonly ruledPositions: readonly number[];
+  /** The columns of the key and the unique indexes. */
+  readonly uniquePositions: readonly number[];
+  /** Whether a conflict always aborts (TB-25). */
+  readonly isStrict: boolean;
+  /** Whether a change that keeps the key can remove a value which another row refers to. */
+  readonly mayLoseValues: boolean;
+  readonly #checks: readonly { readonly name: string; readonly test: Test }[];
+  readonly #parentEnds = new WeakMap<Reference, ReferenceEnd>();
+  #lastDefaults: TypeDefaults | undefined = undefined;
+
+  /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a rule does not suit the columns */
+  static of(name: string, schema: Schema, definition: TableDefinition): RuledTable {
+    const table = known.get(definition)?.get(name);
+    if (table !== undefined && sameSchema(table.schema, schema)) return table;
+    const made = new RuledTable(name, schema, definition);
+    known.set(definition, (known.get(definition) ?? new Map()).set(name, made));
+    return made;
+  }
+
+  private constructor(name: string, schema: Schema, definition: TableDefinition) {
+    const { rules = NO_RULES } = definition;
+    this.name = name;
+    this.schema = schema;
+    this.definition = definition;
+    this.rules = rules;
+    this.keyColumn = keyNameOf(definition.key);
+    this.indexes = tableLayoutOf(schema, definition.key, definition).indexes;
+    this.#checks = rules.checks.map(({ name: check, condition }) => {
+      const refuse = (why: string) => definitionRefusal(name, `the check ${JSON.stringify(check)} ${why}`);
+      return { name: check, test: compileCondition(schema, condition, refuse) };
+    });
+    this.references = rules.references.map((reference) => this.#bind(reference));
+    const stored = rules.defaults.map((each) => this.#fillerOf(each) ?? this.#refuseDefault(each));
+    // Only SQL may understand the text of its default.
+    const ofSql = sqlDefaultsOf(schema).flatMap((each) => this.#fillerOf(each) ?? []);
+    this.fillers = withOthers(stored, ofSql);
+    const used = rules.checks.flatMap(({ condition }) => columnsOfCondition(condition));
+    this.ruledPositions = [
+      ...new Set(this.#positionsOf([...used, ...rules.references.flatMap(({ on }) => on)])),
+    ];
+    this.uniquePositions = [
+      ...new Set(this.indexes.flatMap((layout) => (layout.definition.unique ? layout.positions : []))),
+    ];
+    this.isStrict = rules.checks.length + rules.references.length + rules.referrers.length > 0;
+    this.mayLoseValues = rules.referrers.length > 0 && definition.indexes.some(({ unique }) => unique);
+  }
+
+  get primary(): IndexLayout {
+    return this.indexes[0]!;
+  }
+
+  /** The table's defaults, and those that only the row type has. */
+  defaultsFor(type: SomeRowType): TypeDefaults {
+    if (this.#lastDefaults?.type === type) return this.#lastDefaults;
+    const { names } = this.schema;
+    // A sequence has no mark until `defineTable` has added it.
+    const own = (type.rules?.defaults ?? []).flatMap(
+      (each) => (each.kind !== "sequence" && this.#fillerOf(each)) || [],
+    );
+    const fillers = withOthers(this.fillers, own);
+    const hasDefault = (column: string) => fillers.some(({ position }) => names[position] === column);
+    const mayOmit = type.schema.fields.map(({ name }) => hasDefault(name));
+    this.#lastDefaults = { type, fillers, mayOmit, hasKeyDefault: this.definition.key.some(hasDefault) };
+    return this.#lastDefaults;
+  }
+
+  /**
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` unless the reference names this table's key or a unique
+   * index
+   */
+  parentEnd(reference: Reference): ReferenceEnd {
+    let end = this.#parentEnds.get(reference);
+    if (end !== undefined) return end;
+    const { name, to } = reference;
+    const positions = this.#positionsOf(to);
+    const index = this.indexes.findIndex(
+      (layout) => layout.definition.unique && layout.width === to.length && beginsWith(layout, positions),
+    );
+    const why = `the reference ${JSON.stringify(name)} needs its primary key or a unique index on (${to.join(", ")})`;
+    if (index < 0) throw definitionRefusal(this.name, why);
+    end = { positions, index };
+    this.#parentEnds.set(reference, end);
+    return end;
+  }
+
+  /** Cells that have only the value of a reference. */
+  cellsWith({ positions }: ReferenceEnd, value: CellRow): Cells {
+    const cells: (Cell | undefined)[] = [];
+    for (let i = 0; i < positions.length; i++) cells[positions[i]!] = value[i];
+    return cells;
+  }
+
+  /**
+   * Reads the cells of the key, of the unique indexes and of the rules. Those that the batch lacks are
+   * undefined.
+   *
+   * @param batch its columns have the values of the table's columns with the same names
+   */
+  readerOf({ schema, data }: RecordBatch): (row: number) => Cells {
+    const columns = [...new Set([...this.uniquePositions, ...this.ruledPositions])].flatMap((position) => {
+      const column = data.children[schema.names.indexOf(this.schema.fields[position]!.name)];
+      return column === undefined ? [] : [{ position, column, type: cellTypeOf(column.type) }];
+    });
+    const none: (Cell | undefined)[] = this.schema.fields.map(() => undefined);
+    return (row) => {
+      const cells = none.slice();
+      for (const { position, column, type } of columns) cells[position] = type.read(column, row);
+      return cells;
+    };
+  }
+
+  /** All cells of the rows that are selected by those of `readerOf`. @param batch has the table's columns */
+  rowsOf(batch: RecordBatch, isSelected: (cells: Cells) => boolean): CellRow[] {
+    const read = this.readerOf(batch);
+    const rows: CellRow[] = [];
+    for (let row = 0; row < batch.numRows; row++)
+      if (isSelected(read(row)))
+        rows.push(batch.data.children.map((column) => cellTypeOf(column.type).read(column, row)));
+    return rows;
+  }
+
+  /** @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */
+  check(cells: Cells): void {
+    const checks = this.#checks;
+    for (let i = 0; i < checks.length; i++) {
+      const { name, test } = checks[i]!;
+      if (test(cells) === false) throw this.violation(name, cells, `fails the check ${JSON.stringify(name)}`);
+    }
+  }
+
+  /** The error for a row that breaks a rule. @param what continues a sentence about the row */
+  violation(rule: string, cells: Cells, what: string): KhonsuError {
+    const row = this.show(this.primary.positions, cells);
+    const message = `The row ${row} of ${JSON.stringify(this.name)} ${what}`;
+    return Object.assign(new KhonsuError("KHONSU_CONSTRAINT_VIOLATED", message), {
+      table: this.name,
+      rule,
+      row,
+    });
+  }
+
+  /** Formats some cells of a row for a message. */
+  show(positions: readonly number[], cells: Cells): string {
+    const parts = positions.map((position) => {
+      const { type } = this.schema.fields[position]!;
+      const cell = cells[position] ?? null;
+      return cell === null ? "null" : showKey(type, cellTypeOf(type).toKey?.(cell) ?? (cell as string));
+    });
+    return parts.length === 1 ? parts[0]! : `[${parts.join(", ")}]`;
+  }
+
+  #positionsOf(columns: readonly string[]): number[] {
+    return columns.map((column) => this.schema.names.indexOf(column));
+  }
+
+  #bind(reference: Reference): BoundReference {
+    const { name, on, onDelete } = reference;
+    const refuse = (why: string) =>
+      definitionRefusal(this.name, `the reference ${JSON.stringify(name)} ${why}`);
+    const positions = this.#positionsOf(on);
+    for (const [i, column] of on.entries()) {
+      const field: Field | undefined = this.schema.fields[positions[i]!];
+      if (field === undefined) throw refuse(`needs the column ${JSON.stringify(column)}`);
+      if (onDelete === "set null" && (!field.nullable || this.definition.key.includes(column)))
+        throw refuse(`sets ${JSON.stringify(column)} to null, so that column must be optional`);
+    }
+    const index = this.indexes.findIndex((layout) => beginsWith(layout, positions));
+    if (index < 0) throw refuse(`needs an index that begins with (${on.join(", ")})`);
+    return { reference, positions, index };
+  }
+
+  #fillerOf(by: ColumnDefault): Filler | undefined {
+    const position = this.schema.names.indexOf(by.column);
+    const field = this.schema.fields[position];
+    if (field === undefined) return undefined;
+    if (by.kind === "sequence") return DataType.isInt(field.type) ? { position, sequence: by } : undefined;
+    const make = generatorOf(field, by);
+    return make && { position, make };
+  }
+
+  #refuseDefault(by: ColumnDefault): never {
+    const type = this.schema.fields.find(({ name }) => name === by.column)?.type;
+    const what = by.kind === "constant" ? JSON.stringify(by.value) : `of kind ${by.kind}`;
+    const column = JSON.stringify(by.column);
+    const why =
+      type === undefined ? `there is no column ${column}` : `the column ${column} of ${type} cannot hold it`;
+    throw definitionRefusal(this.name, `a default ${what} is not possible, since ${why}`);
+  }
+}
+
+function withOthers(fillers: readonly Filler[], others: readonly Filler[]): readonly Filler[] {
+  return [
+    ...fillers,
+    ...others.filter((other) => !fillers.some(({ position }) => position === other.position)),
+  ];
+}
+
+/** Whether the first indexed columns are these, in any order. */
+function beginsWith(layout: IndexLayout, positions: readonly number[]): boolean {
+  const first = layout.positions.slice(0, Math.min(layout.width, positions.length));
+  return positions.every((position) => first.includes(position));
+}
+
+/** The cells of a reference in a row; undefined if one of them is null, so that it refers to nothing. */
+export function valueIn({ positions }: ReferenceEnd, cells: Cells): CellRow | undefined {
+  const value = new Array<Cell>(positions.length);
+  for (let i = 0; i < positions.length; i++) {
+    const cell = cells[positions[i]!] ?? null;
+    if (cell === null) return undefined;
+    value[i] = cell;
+  }
+  return value;
+}
+
+/** Equal for equal values of one reference. Its cells are scalars, since they are indexed. */
+export function identityOf(value: CellRow): unknown {
+  return value.length === 1 ? value[0] : JSON.stringify(value.map(String));
+}
+
+export function isSameValue(a: CellRow, b: CellRow | undefined): boolean {
+  return b !== undefined && a.every((cell, i) => cell === b[i]);
+}

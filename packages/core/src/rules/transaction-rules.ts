@@ -1,0 +1,247 @@
+/**
+ * The writes of one transaction to tables with rules, in every kind of store (TB-19). The rules are applied
+ * by the writer, through ordinary reads and writes. A transaction that writes no such table has no such
+ * object.
+ */
+import type { Data, RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { CellBinding } from "../engine/cell-binding.ts";
+import type { CellRow } from "../engine/cells/cell.ts";
+import type { Table } from "../engine/table.ts";
+import { KhonsuError } from "../errors.ts";
+import type { BatchChanges, RuleKeeper } from "../row-api/rule-keeper.ts";
+import { NO_RULES, type TableRules } from "../row-codec/rules.ts";
+import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
+import type { AlterOptions, Define } from "../table/table-change.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
+import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
+import { drawFree, generatedColumn, withDefaults } from "./defaults.ts";
+import { type Flow, run } from "./flow.ts";
+import { type Obligation, Obligations } from "./references.ts";
+import { addRow, deleteRow, deleteRows, type RowWrite, updateRow, upsertRow } from "./row-writes.ts";
+import { alterRules, defineRules } from "./rule-changes.ts";
+import { atomically, policyFor, type RuleStore, tableIn } from "./rule-store.ts";
+import { type Filler, RuledTable } from "./ruled-table.ts";
+import {
+  dropTable,
+  renameTable,
+  replaceTable,
+  restoreTable,
+  rewriteTable,
+  verifyRestored,
+} from "./whole-tables.ts";
+
+/** @internal */
+export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKeeper {
+  readonly store: S;
+  readonly #obligations: Obligations;
+
+  constructor(store: S) {
+    this.store = store;
+    this.#obligations = new Obligations(store);
+  }
+
+  insert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown> {
+    const write = this.#rowWrite(table, binding, policy, undefined);
+    const { fillers, mayOmit, hasKeyDefault } = write.table.defaultsFor(binding.type);
+    const added = this.#run(
+      table.name,
+      addRow(write, binding.cellsOfGiven(row, table.name, mayOmit), fillers, true),
+    );
+    if (added instanceof Promise)
+      return added.then((cells) => (hasKeyDefault ? binding.givenKeyOf(cells) : undefined));
+    return hasKeyDefault ? binding.givenKeyOf(added) : undefined;
+  }
+
+  upsert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<void> {
+    const write = this.#rowWrite(table, binding, policy, binding.extraFields);
+    const { fillers, mayOmit } = write.table.defaultsFor(binding.type);
+    return this.#run(table.name, upsertRow(write, binding.cellsOfGiven(row, table.name, mayOmit), fillers));
+  }
+
+  update(
+    table: Table,
+    binding: CellBinding,
+    key: unknown,
+    changes: object,
+    policy: ConflictPolicy,
+  ): MaybePromise<boolean> {
+    const write = this.#rowWrite(table, binding, policy, binding.extraFieldsIn(changes));
+    const cells = binding.cellsOfChanges(changes, key, table.name);
+    return this.#run(table.name, updateRow(write, binding.keyOf(key), cells));
+  }
+
+  delete(table: Table, binding: CellBinding, key: KeyValue, policy: ConflictPolicy): MaybePromise<void> {
+    return this.#run(table.name, deleteRow(this.#rowWrite(table, binding, policy, undefined), key));
+  }
+
+  deleteFound(
+    table: Table,
+    binding: CellBinding,
+    rows: readonly CellRow[],
+    policy: ConflictPolicy,
+  ): MaybePromise<void> {
+    return this.#atomically(table.name, deleteRows(this.#rowWrite(table, binding, policy, undefined), rows));
+  }
+
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void> {
+    const plain = () => this.store.add(name, rows, policy, isUpsert);
+    return this.#write(name, policy, (write) => addBatch(write, rows, isUpsert), plain);
+  }
+
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void> {
+    if (rows === undefined) return this.#atomically(name, dropTable(this.store, name, options));
+    const plain = () => this.store.put(name, rows, options);
+    return this.#write(name, this.store.policy, (write) => putBatch(write, rows, options), plain);
+  }
+
+  replaceRows(
+    name: string,
+    before: RecordBatch,
+    after: RecordBatch,
+    changes: BatchChanges,
+  ): MaybePromise<void> {
+    return this.#write(
+      name,
+      this.store.policy,
+      (write) => replaceBatch(write, before, after, changes),
+      () => {
+        throw new KhonsuError(
+          "KHONSU_SCHEMA_MISMATCH",
+          `Cannot change ${JSON.stringify(name)}: it was dropped`,
+        );
+      },
+    );
+  }
+
+  replaceTable(
+    name: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options: WriteOptions | undefined,
+    isRestore: boolean,
+  ): MaybePromise<void> {
+    return this.#atomically(
+      name,
+      (isRestore ? restoreTable : replaceTable)(this.store, name, rows, definition, options),
+    );
+  }
+
+  define(name: string, change: Define, wanted: TableRules | undefined): MaybePromise<void> {
+    return this.#atomically(name, defineRules(this.store, name, change, wanted ?? NO_RULES));
+  }
+
+  alter(name: string, options: AlterOptions): MaybePromise<void> {
+    return this.#atomically(name, alterRules(this.store, name, options));
+  }
+
+  rewrite(name: string, rows: RecordBatch, key: readonly string[]): MaybePromise<void> {
+    return this.#atomically(name, rewriteTable(this.store, name, rows, key));
+  }
+
+  rename(from: string, to: string): MaybePromise<void> {
+    const [store, obligations] = [this.store, this.#obligations];
+    function* rename(): Flow<void> {
+      // Open obligations name their tables.
+      yield* obligations.verify(0, false);
+      yield* renameTable(store, from, to);
+    }
+    return this.#atomically(from, rename());
+  }
+
+  verify(skipsDeferred: boolean): MaybePromise<void> {
+    return this.#obligations.size === 0 ? undefined : run(this.#obligations.verify(0, skipsDeferred));
+  }
+
+  verifyRestored(name: string): MaybePromise<void> {
+    return this.#atomically(name, verifyRestored(this.store, name));
+  }
+
+  generate(name: string, column: string, count: number): MaybePromise<Data> {
+    return this.#withDefault(name, column, (table, filler) =>
+      generatedColumn(this.store, table, filler, count),
+    );
+  }
+
+  nextValues(name: string, column: string, count: number): MaybePromise<number> {
+    return this.#withDefault(name, column, (table, filler) =>
+      filler.sequence === undefined ? undefined : drawFree(this.store, table, filler, count),
+    );
+  }
+
+  /** For an upload: the rows as they are written to the table, with their defaults. */
+  complete(table: RuledTable, rows: RecordBatch): MaybePromise<RecordBatch> {
+    return this.#run(table.name, withDefaults(this.store, table, conformGiven(table, rows)));
+  }
+
+  /** For an upload, whose rows were checked as they were sent. */
+  oblige(obligations: readonly Obligation[]): void {
+    for (const obligation of obligations) this.#obligations.add(obligation);
+  }
+
+  #withDefault<T>(
+    name: string,
+    column: string,
+    flowOf: (table: RuledTable, filler: Filler) => Flow<T> | undefined,
+  ): MaybePromise<T> {
+    const { store } = this;
+    function* use(): Flow<T> {
+      const table = yield* tableIn(store, name);
+      const filler = table?.fillers.find(({ position }) => table.schema.names[position] === column);
+      const flow = filler && flowOf(table!, filler);
+      if (flow !== undefined) return yield* flow;
+      const message = `The column ${JSON.stringify(column)} of ${JSON.stringify(name)} has no such default`;
+      throw new KhonsuError("KHONSU_SCHEMA_MISMATCH", message);
+    }
+    return this.#run(name, use());
+  }
+
+  #rowWrite(
+    { name, schema, definition }: Table,
+    { type }: CellBinding,
+    policy: ConflictPolicy,
+    nullFields: RowWrite["nullFields"],
+  ): RowWrite {
+    const { store } = this;
+    const table = RuledTable.of(name, schema, definition!);
+    assertKeyedBy(definition, table.keyColumn, type.keyColumn, name);
+    store.guardRules(name);
+    return { store, obligations: this.#obligations, table, policy: policyFor(table, policy), nullFields };
+  }
+
+  /** @param undeclared makes the write if the table turns out to have no definition */
+  #write(
+    name: string,
+    policy: ConflictPolicy,
+    flowOf: (write: RowWrite) => Flow<void>,
+    undeclared: () => void,
+  ): MaybePromise<void> {
+    const [store, obligations] = [this.store, this.#obligations];
+    function* write(): Flow<void> {
+      const table = yield* tableIn(store, name);
+      if (table === undefined) undeclared();
+      else
+        yield* flowOf({ store, obligations, table, policy: policyFor(table, policy), nullFields: undefined });
+    }
+    return this.#atomically(name, write());
+  }
+
+  #atomically<T>(name: string, flow: Flow<T>): MaybePromise<T> {
+    return this.#run(name, atomically(this.store, flow));
+  }
+
+  #run<T>(name: string, flow: Flow<T>): MaybePromise<T> {
+    try {
+      const result = run(flow);
+      return result instanceof Promise ? this.#noting(name, result) : result;
+    } catch (error) {
+      throw this.store.noteRefusal(name, error);
+    }
+  }
+
+  #noting<T>(name: string, result: Promise<T>): Promise<T> {
+    return result.catch((error: unknown) => Promise.reject(this.store.noteRefusal(name, error)));
+  }
+}

@@ -1,0 +1,156 @@
+/** Drops, replaces, restores and renames tables that have rules or get them (TB-26, TB-27). */
+import type { RecordBatch } from "apache-arrow";
+import { concatWidening } from "../arrow/concat.ts";
+import { KhonsuError } from "../errors.ts";
+import { NO_RULES, rulesIfAny, type TableRules } from "../row-codec/rules.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
+import { optionsFor } from "./batch-writes.ts";
+import { type Flow, wait } from "./flow.ts";
+import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";
+import { checkFit, indexesFor, linkParents, setRules } from "./rule-changes.ts";
+import { ALL_ROWS, guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
+import type { RuledTable } from "./ruled-table.ts";
+
+export function* dropTable(store: RuleStore, name: string, options: WriteOptions | undefined): Flow<void> {
+  const table = yield* tableIn(store, name);
+  yield* refuseReferred(store, table);
+  store.put(name, undefined, optionsFor(table, options));
+  yield* linkParents(store, name, table?.rules ?? NO_RULES, NO_RULES);
+}
+
+function* refuseReferred(store: RuleStore, table: RuledTable | undefined): Flow<void> {
+  for (const { child, bound } of table === undefined ? [] : yield* referencesTo(store, table)) {
+    if (child.name === table!.name) continue;
+    const rule = bound.reference.name;
+    const why = `the reference ${JSON.stringify(rule)} of ${JSON.stringify(child.name)} needs it`;
+    const error = new KhonsuError(
+      "KHONSU_CONSTRAINT_VIOLATED",
+      `Cannot drop the table ${JSON.stringify(table!.name)}: ${why}. Drop that rule or its table first`,
+    );
+    throw Object.assign(error, { table: child.name, rule });
+  }
+}
+
+/**
+ * Replaces the rows and the definition. That drops a parent, unless the definition keeps its referrers.
+ * Nothing cascades, and all rules on both sides are verified.
+ */
+export function* replaceTable(
+  store: RuleStore,
+  name: string,
+  rows: RecordBatch,
+  definition: TableDefinition | undefined,
+  options: WriteOptions | undefined,
+): Flow<void> {
+  const old = yield* tableIn(store, name);
+  const before = old?.rules ?? NO_RULES;
+  const after = definition?.rules ?? NO_RULES;
+  if (before.referrers.some((each) => !after.referrers.includes(each))) yield* refuseReferred(store, old);
+  if (after !== NO_RULES) yield* wait(store.requireRules(name));
+  // Another key may no longer serve a reference as its index.
+  const indexed = definition && {
+    ...definition,
+    indexes: [...definition.indexes, ...indexesFor(after, definition.key, definition.indexes)],
+  };
+  yield* wait(
+    store.replaceTable(
+      name,
+      rows,
+      indexed,
+      after === NO_RULES ? optionsFor(old, options) : { ...options, onConflict: "fail" },
+    ),
+  );
+  yield* linkParents(store, name, before, after);
+  if (after === NO_RULES) return;
+  const table = yield* checkFit(store, name);
+  for (const obligation of new CheckedBatches(table).add(rows).obligations(true))
+    yield* verify(store, obligation);
+  for (const { child, bound } of yield* referencesTo(store, table))
+    if (child.name !== name) yield* verifyRows(store, child, [bound]);
+}
+
+/** Like `replaceTable`, with the definition that the table has. A column that is gone loses its default. */
+export function* rewriteTable(
+  store: RuleStore,
+  name: string,
+  rows: RecordBatch,
+  key: readonly string[],
+): Flow<void> {
+  const old = (yield* wait(store.metadata(name)))?.definition;
+  const { indexes = [], retiredColumns = [], retiredIndexes = [], rules = NO_RULES } = old ?? {};
+  const has = (column: string) => rows.schema.names.includes(column);
+  const kept = rulesIfAny({ ...rules, defaults: rules.defaults.filter(({ column }) => has(column)) });
+  const definition = {
+    key,
+    indexes,
+    retiredColumns: retiredColumns.filter((each) => !has(each)),
+    retiredIndexes,
+  };
+  store.guardRange(name, ALL_ROWS);
+  yield* replaceTable(
+    store,
+    name,
+    rows,
+    kept === undefined ? definition : { ...definition, rules: kept },
+    undefined,
+  );
+}
+
+/**
+ * Like `replaceTable`, but it verifies nothing, changes no other table, and keeps the referrers of the
+ * target.
+ */
+export function* restoreTable(
+  store: RuleStore,
+  name: string,
+  rows: RecordBatch,
+  definition: TableDefinition | undefined,
+  options: WriteOptions | undefined,
+): Flow<void> {
+  const old = yield* tableIn(store, name);
+  if (definition === undefined) yield* refuseReferred(store, old);
+  const own = definition?.rules ?? NO_RULES;
+  const referrers = [...new Set([...own.referrers, ...(old?.rules.referrers ?? [])])];
+  const rules = definition && rulesIfAny({ ...own, referrers });
+  if (rules !== undefined) yield* wait(store.requireRules(name));
+  yield* wait(store.replaceTable(name, rows, definition && { ...definition, rules }, options));
+}
+
+/** Verifies a table after a restore, and lists it among the referrers of its parents. */
+export function* verifyRestored(store: RuleStore, name: string): Flow<void> {
+  if ((yield* tableIn(store, name)) === undefined) return;
+  const table = yield* checkFit(store, name);
+  if (table.references.length > 0) yield* verifyRows(store, table);
+  yield* linkParents(store, name, NO_RULES, table.rules);
+}
+
+/** @param to an absent key */
+export function* renameTable(store: RuleStore, from: string, to: string): Flow<void> {
+  const { definition } = (yield* wait(store.metadata(from)))!;
+  const rows = concatWidening([...(yield* guardedRows(store, from))]);
+  const nameOf = (table: string) => (table === from ? to : table);
+  const renamed = (rules: TableRules): TableRules => ({
+    ...rules,
+    references: rules.references.map((each) => ({ ...each, table: nameOf(each.table) })),
+    referrers: [...new Set(rules.referrers.map(nameOf))],
+  });
+  const rules = definition?.rules;
+  if (rules !== undefined) {
+    yield* wait(store.metadata(to));
+    yield* wait(store.requireRules(to));
+  }
+  store.put(from, undefined, { onConflict: "fail" });
+  yield* wait(
+    store.replaceTable(to, rows, rules ? { ...definition!, rules: renamed(rules) } : definition, {
+      onConflict: "fail",
+    }),
+  );
+  for (const other of new Set([
+    ...(rules?.references.map(({ table }) => table) ?? []),
+    ...(rules?.referrers ?? []),
+  ])) {
+    const ofOther = (yield* wait(store.metadata(other)))?.definition?.rules;
+    if (ofOther !== undefined) yield* setRules(store, other, renamed(ofOther));
+  }
+}

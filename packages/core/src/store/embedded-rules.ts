@@ -1,0 +1,236 @@
+/** The reads and writes of the rules in an embedded store, and their certification at the commit (TB-23). */
+import type { RecordBatch } from "apache-arrow";
+import type { KeyValue } from "../arrow/key-value.ts";
+import type { Cells } from "../engine/cells/cell.ts";
+import { declaredTable } from "../engine/draft.ts";
+import { selectRows } from "../engine/range-scan.ts";
+import { RowStore } from "../engine/rows/row-store.ts";
+import { Table } from "../engine/table.ts";
+import { keyOf } from "../engine/table-reader.ts";
+import { TableReads } from "../engine/table-reads.ts";
+import { batchesOfContents, definitionOf, type Value } from "../engine/value.ts";
+import { CommitConflict, writeConflict } from "../isolation/commit-conflict.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
+import type { Version } from "../isolation/version-chain.ts";
+import { append, upsert } from "../row-api/added-rows.ts";
+import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
+import { readMetadata } from "../row-api/embedded-tables.ts";
+import { OpenTable } from "../row-api/open-table.ts";
+import type { TableAccess } from "../row-api/table-access.ts";
+import type { TableMetadata } from "../row-api/table-metadata.ts";
+import { ALL_ROWS, type RuleStore } from "../rules/rule-store.ts";
+import type { RuledTable, Sequence } from "../rules/ruled-table.ts";
+import type { OwnCommit, Sequences } from "../rules/sequences.ts";
+import type { TransactionRules } from "../rules/transaction-rules.ts";
+import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
+import type { IndexRange } from "../table/index-range.ts";
+import type { TableChange } from "../table/table-change.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import { definingValue, noteRefusal, readContents } from "../transaction/reads.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
+import type { TransactionState } from "../transaction/transaction-state.ts";
+import { put } from "../transaction/writes.ts";
+
+/** What the rules have relied on in one committed table. */
+interface Guard {
+  readonly name: string;
+  readonly version: Version<Value> | undefined;
+  /** The commit since which the rows must be as they were read. */
+  readonly asOf: number;
+  /** Undefined if it had no rules when the transaction first wrote it. */
+  readonly definition: TableDefinition | undefined;
+  /** Defined if the table must not be replaced either. */
+  ranges: readonly IndexRange[] | undefined;
+  /** Values that must still be in a unique index. */
+  parents: readonly { readonly index: string; readonly key: KeyValue }[];
+}
+
+export class EmbeddedRuleStore implements RuleStore {
+  readonly isLocal = true;
+  readonly heap = undefined;
+  readonly guards = new Map<string, Guard>();
+  readonly #state: TransactionState;
+  readonly #sequences: Sequences;
+  readonly #commit: OwnCommit;
+  #names = 0;
+
+  constructor(state: TransactionState, sequences: Sequences, commit: OwnCommit) {
+    this.#state = state;
+    this.#sequences = sequences;
+    this.#commit = commit;
+  }
+
+  get writes(): RuleStore["writes"] {
+    return this.#state.writes;
+  }
+
+  get policy(): ConflictPolicy {
+    return this.#state.policy;
+  }
+
+  uniqueName(): string {
+    return `${this.#state.host.name}-${this.#state.active.sequence}-${++this.#names}`;
+  }
+
+  metadata(name: string): TableMetadata | undefined {
+    this.#guardOf(name);
+    const value = definingValue(this.#state, name);
+    return value instanceof Table && value.definition !== undefined ? value : readMetadata(this.#state, name);
+  }
+
+  guardRules(name: string): void {
+    this.#guardOf(name);
+  }
+
+  guardRange(name: string, range: IndexRange | undefined): void {
+    const state = this.#state;
+    const kind = state.entry(name)?.operation.kind;
+    if (kind === "put" || kind === "delete") return;
+    const guard = this.#guardOf(name);
+    guard.ranges ??= NONE;
+    // An index that the transaction has added or changed means nothing in the committed table.
+    if (range !== undefined)
+      guard.ranges = appended(guard.ranges, state.entry(name)?.ownsDefinition === true ? ALL_ROWS : range);
+  }
+
+  hasParent(table: RuledTable, index: number, cells: Cells): boolean {
+    const { name } = table;
+    const open = this.#open(table);
+    const layout = table.indexes[index]!;
+    const key = layout.keyOf(cells)!;
+    const query = layout.lookupOf(cells, cells)!;
+    const [found] = selectRows(open, index, query, key);
+    // Only an absence is an ordinary read, on which the program may base a decision.
+    if (found === undefined) return open.select(index, query, true).length > 0;
+    // The write of a row conflicts with its deletion.
+    if (open.buffer?.find(keyOf(open.table, found)!) !== undefined) return true;
+    const guard = this.#guardOf(name);
+    if (open.table !== this.#state.visible(name)?.value) this.guardRange(name, ALL_ROWS);
+    else guard.parents = appended(guard.parents, { index: layout.definition.name, key });
+    return true;
+  }
+
+  use<T>(table: RuledTable, step: (open: TableAccess) => T): T {
+    return step(this.#open(table));
+  }
+
+  readAll(name: string): readonly RecordBatch[] {
+    return batchesOfContents(readContents(this.#state, this.#state.scope, name, true)!);
+  }
+
+  draw({ id }: Sequence, least: number, count: number): MaybePromise<number> {
+    return this.#sequences.take(id, least, count, this.#commit);
+  }
+
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {
+    (isUpsert ? upsert : append)(this.#state, name, rows, policy);
+  }
+
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void {
+    put(this.#state, name, rows, options);
+  }
+
+  replaceTable(
+    name: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options: WriteOptions | undefined,
+  ): void {
+    replaceTable(this.#state, name, rows, definition, options);
+  }
+
+  changeDefinition(name: string, change: TableChange): void {
+    changeDefinition(this.#state, name, change);
+  }
+
+  requireRules(name: string): void {
+    requireDefinitions(this.#state, name);
+  }
+
+  noteRefusal(name: string, error: unknown): unknown {
+    return noteRefusal(this.#state, name, error);
+  }
+
+  #open({ name, keyColumn, schema, definition }: RuledTable): OpenTable {
+    const open = OpenTable.of(this.#state, name, keyColumn, schema);
+    // Under read committed, the reservation of a thread may have replayed a change of the definition.
+    if (!haveSameText(open.table.definition, definition)) throw writeConflict(name).toError();
+    return open;
+  }
+
+  #guardOf(name: string): Guard {
+    let guard = this.guards.get(name);
+    if (guard !== undefined) return guard;
+    const state = this.#state;
+    const version = state.visible(name);
+    const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
+    const definition = isWritten ? undefined : definitionWithRules(version?.value);
+    guard = { name, version, asOf: state.snapshot, definition, ranges: undefined, parents: NONE };
+    this.guards.set(name, guard);
+    return guard;
+  }
+}
+
+/** As `TableTransfer.replaceTable`, without the rules. */
+export function replaceTable(
+  state: TransactionState,
+  key: string,
+  rows: RecordBatch,
+  definition: TableDefinition | undefined,
+  options: WriteOptions | undefined,
+): void {
+  if (definition !== undefined) requireDefinitions(state, key);
+  const value =
+    definition === undefined ? rows : declaredTable(RowStore.over(rows), definition, key).verify();
+  put(state, key, undefined, options);
+  if (definition !== undefined) state.host.hasDefinitions = true;
+  put(state, key, value, options);
+}
+
+function definitionWithRules(value: Value | undefined): TableDefinition | undefined {
+  const definition = definitionOf(value);
+  return definition?.rules === undefined ? undefined : definition;
+}
+
+function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && encodeDefinition(a) === encodeDefinition(b));
+}
+
+/**
+ * Checks a transaction with writes against the commits since it began, whether or not it has met a rule.
+ *
+ * @throws CommitConflict
+ */
+export function certifyRules(state: TransactionState): void {
+  const { manager } = state.host;
+  const guards = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store.guards;
+  for (const guard of guards?.values() ?? []) {
+    if (isKept(guard, manager.store.find(guard.name))) continue;
+    throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", { kind: "read-write", key: guard.name });
+  }
+  const { entries } = state.writes;
+  for (let i = 0; i < entries.length; i++) {
+    const { key, operation } = entries[i]!;
+    const hasRules = definitionWithRules(manager.findTable(key)?.value) !== undefined;
+    if (hasRules && operation.kind !== "ensure" && guards?.has(key) !== true) throw writeConflict(key);
+  }
+}
+
+function isKept(
+  { version, asOf, definition, ranges, parents }: Guard,
+  newest: Version<Value> | undefined,
+): boolean {
+  const table = newest?.value;
+  const isReplaced = newest !== undefined && newest.timestamp > asOf;
+  if (!haveSameText(definition, definitionWithRules(table)) || (isReplaced && ranges !== undefined))
+    return false;
+  if (!(table instanceof Table)) return parents.length === 0;
+  if (!isReplaced && table.timestamp <= asOf) return true;
+  if (parents.some(({ index, key }) => table.indexes[table.indexNumber(index)]!.find(key) < 0)) return false;
+  if (ranges === undefined || ranges.length === 0) return true;
+  if (ranges.includes(ALL_ROWS)) return false;
+  const reads = new TableReads(table, version!, asOf, undefined);
+  reads.ranges = ranges;
+  return reads.eachOverwriter(() => false) && reads.visitSummary(() => false);
+}
