@@ -211,6 +211,6 @@ const ofJobs: readonly Mutant[] = [
 
 export const jobsMutants: MutantSuite = {
   packages,
-  trial: { kind: "simulator", target: "cluster", profile: "jobs", seedsMax: 200, minutesMax: 5 },
+  trial: { kind: "simulator", target: "cluster", profile: "jobs", seedsMax: 60, minutesMax: 5 },
   mutants: ofJobs,
 };

@@ -173,7 +173,11 @@ class ClusterSimulation {
     await this.#during(runtime.settle(working, 600_000));
     if (readiness !== undefined) await this.#during(readiness.finish());
     const isMigrated = setup.isDuringMigrations || setup.hasMigrations;
-    if (isMigrated || "join" in targetFaults) await this.#during(this.#checkMembers());
+    // The later checks need a cluster without commits, which recurring jobs would keep making.
+    if (this.#jobs !== undefined) await this.#during(this.#jobs.check());
+    // Amid jobs, a migration may still be copying.
+    if (isMigrated || "join" in targetFaults || this.#jobs !== undefined)
+      await this.#during(this.#checkMembers());
     await this.#during(checkHealed(this.#cluster));
     if (isMigrated || "shift" in targetFaults) checkShards(this.#cluster);
     await this.#during(this.#checkPresent());
@@ -331,7 +335,6 @@ class ClusterSimulation {
     await this.#tables.check(through);
     this.#indexes?.check();
     await this.#calls?.check();
-    await this.#jobs?.check(through);
     if (setup.profile === "bank") {
       const isRead = await this.#cluster.runtime.settle(
         audit(this.#cluster.node(through).session(), 20, this.#clients.values),

@@ -28,6 +28,7 @@ export class JobClients {
   readonly #prng: Prng;
   /** Undefined while the app starts. */
   readonly #apps = new WeakMap<NodeProcess, RunningApp | undefined>();
+  readonly #runners: ShardJobs[] = [];
   readonly #orders: Order[] = [];
   readonly #acknowledged = new Set<Order>();
   /** By the key of the order. */
@@ -68,16 +69,18 @@ export class JobClients {
     await Promise.all(Array.from({ length: CLIENTS }, client));
   }
 
-  /** Called after the faults are healed. */
-  async check(through: number): Promise<void> {
+  /** Called after the faults are healed. The nodes run no jobs afterwards. */
+  async check(): Promise<void> {
     const { runtime } = this.#cluster;
-    await runtime.settle(this.#untilEnded(through, SETTLE_MS), 2 * SETTLE_MS);
+    await this.#cluster.until(() => this.#cluster.isServing(1), SETTLE_MS);
+    await runtime.settle(this.#untilEnded(SETTLE_MS), 2 * SETTLE_MS);
     const last = SHOPS.map(
       (shop): Order => Object.assign(this.#draw(shop), { target: "work", style: "plain" }),
     );
     await runtime.settle(Promise.all(last.map((order) => this.#send(order))));
-    const counts = await runtime.settle(this.#untilEnded(through, LAST_ORDERS_MS));
+    const counts = await runtime.settle(this.#untilEnded(LAST_ORDERS_MS));
     this.#isChecked = true;
+    for (const runner of this.#runners) void runner.close();
     for (const order of this.#orders) {
       const [ordered = 0, ended = 0, cancelled = 0] = ["ordered", "ended", "cancelled"].map((what) =>
         counts.get(`${what} ${order.key}`),
@@ -100,12 +103,12 @@ export class JobClients {
   }
 
   /** Resolves with all counts, once each order has ended or was cancelled. */
-  async #untilEnded(through: number, limitMs: number): Promise<Map<string, number>> {
+  async #untilEnded(limitMs: number): Promise<Map<string, number>> {
     const { runtime } = this.#cluster;
     const end = runtime.now() + limitMs;
     for (;;) {
       const pages = await this.#cluster
-        .node(through)
+        .node(1)
         .session()
         .transact((tx) => Promise.all(SHOPS.map((shop) => tx.table(`${shop}/counts`, Count).page())), {
           readOnly: true,
@@ -180,7 +183,10 @@ export class JobClients {
       onEvent() {},
     };
     const running = await deployApp(orderApp(runtime, this.#onAttempt), node.session(), options, {});
-    new ShardJobs(running.jobSteps, (isWanted, onKey) => new LedKeys(node, runtime, isWanted, onKey));
+    if (this.#isChecked) return;
+    this.#runners.push(
+      new ShardJobs(running.jobSteps, (isWanted, onKey) => new LedKeys(node, runtime, isWanted, onKey)),
+    );
     this.#apps.set(runtime, running);
   }
 
