@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { startNode, statusPage } from "@khonsu/node";
+import { Payments } from "./payments.ts";
 import { AUDIENCE, openSignIn } from "./sign-in.ts";
 import { startWebServer } from "./web-server.ts";
 
@@ -10,6 +11,7 @@ export interface Started {
   readonly origin: string;
   /** The password of the node's status page. It opens all data. */
   readonly adminToken: string;
+  readonly payments: Payments;
   stop(): Promise<void>;
 }
 
@@ -23,7 +25,10 @@ export async function start(directory: string, webPort: number, nodePort: number
   });
 
   const signIn = await openSignIn(origin, join(directory, "sign-in.pem"));
-  const web = await startWebServer(origin, address, signIn);
+  const payments = new Payments();
+  const web = await startWebServer(origin, address, signIn, payments);
+  // The app runs in this process, and reads it there.
+  process.env.PAYMENTS_URL = `${origin}/charges`;
   const node = await startNode(
     {
       node: 1,
@@ -45,6 +50,7 @@ export async function start(directory: string, webPort: number, nodePort: number
   return {
     origin,
     adminToken,
+    payments,
     async stop() {
       web.close().closeAllConnections();
       await node.stop();

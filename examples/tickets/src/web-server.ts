@@ -1,14 +1,20 @@
-/** Serves the page and the sign-in. Calls do not pass through it: the page connects to the node. */
+/** Serves the page, the sign-in and the payments. The page sends its calls to the node directly. */
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { basename, join } from "node:path";
 import { build } from "esbuild";
+import type { Payments } from "./payments.ts";
 import type { SignIn } from "./sign-in.ts";
 
 const PAGE = join(import.meta.dirname, "page");
 
-export async function startWebServer(origin: string, nodeAddress: string, signIn: SignIn): Promise<Server> {
+export async function startWebServer(
+  origin: string,
+  nodeAddress: string,
+  signIn: SignIn,
+  payments: Payments,
+): Promise<Server> {
   const { outputFiles } = await build({
     entryPoints: [join(PAGE, "main.tsx")],
     define: { NODE_ADDRESS: JSON.stringify(nodeAddress) },
@@ -30,9 +36,14 @@ export async function startWebServer(origin: string, nodeAddress: string, signIn
   ]);
   for (const { path, text } of outputFiles)
     files.set(`/${basename(path)}`, { type: "text/javascript", body: text });
-  const server = createServer(async ({ method, url = "" }, response) => {
+  const server = createServer(async ({ headers, method, url = "" }, response) => {
     const [path = "", search] = url.split("?");
-    const name = new URLSearchParams(search).get("name");
+    const query = new URLSearchParams(search);
+    if (method === "POST" && path === "/charges") {
+      response.writeHead(payments.charge(`${headers["idempotency-key"]}`, `${query.get("customer")}`)).end();
+      return;
+    }
+    const name = query.get("name");
     const isSignIn = method === "POST" && path === "/sign-in" && name;
     const file = isSignIn ? { type: "text/plain", body: await signIn.tokenFor(name) } : files.get(path);
     response.writeHead(file ? 200 : 404, { "content-type": `${file?.type ?? "text/plain"}; charset=utf-8` });

@@ -32,10 +32,10 @@ export async function signIn(
   const page = await browser.newPage();
   page.on("pageerror", (error) => errors.push(String(error)));
   await page.goto(origin);
-  await shows(page, "Gala 100 left");
+  await shows(page, "Matinee 40 left");
   await page.type("input", name);
   await press(page, "form button");
   await shows(page, "You have no tickets");
-  await shows(page, "Gala 100 left");
+  await shows(page, "Matinee 40 left");
   return page;
 }

@@ -13,7 +13,7 @@ afterAll(() => browser?.close());
 
 /** The second version has a new column, a new migration and a new rule. */
 const CHANGES = [
-  ["import { date, rowType }", "import { date, optional, rowType }"],
+  ["import { createdAt, ", "import { createdAt, optional, "],
   ["left: new Int32() }", "left: new Int32(), hall: optional(new Utf8()) }"],
   ["TICKETS_PER_SHOW = 4", "TICKETS_PER_SHOW = 2"],
   [
@@ -52,7 +52,9 @@ test.skipIf(browser === undefined)("two users are served through a redeployment 
   await book(ann, "Opera");
   await shows(bob, "Opera 4 left");
   await owns(ann, "Opera", "Recital");
+  await press(ann, '[aria-label="Pay Opera"]');
 
+  await shows(ann, ", pa");
   await end("SIGKILL");
   for (const page of [ann, bob]) await shows(page, "Reconnecting");
   // The pages resend these until the node is back.
@@ -62,6 +64,7 @@ test.skipIf(browser === undefined)("two users are served through a redeployment 
   await shows(bob, "Recital 1 left");
   await shows(ann, "Opera 3 left");
   await owns(ann, "Opera");
+  await shows(ann, ", paid");
   await owns(bob, "Opera", "Gala", "Gala");
   await book(bob, "Gala");
   await shows(bob, "at most 2 tickets");

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launchBrowser } from "@khonsu/properties/browser";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { freePort } from "../src/free-port.ts";
 import { start } from "../src/start.ts";
 import { book, owns, press, shows, signIn } from "./page.ts";
@@ -53,6 +53,26 @@ test.skipIf(browser === undefined)(
     expect(errors).toEqual([]);
   },
 );
+
+test.skipIf(browser === undefined)("a paid ticket is charged once and stays, and a hold ends", async () => {
+  const [eve, broke] = [await open("eve"), await open("broke")];
+  for (const page of [eve, broke]) {
+    await book(page, "Matinee");
+    await owns(page, "Matinee");
+  }
+  vi.stubEnv("HOLD_MS", "3000");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await press(broke, '[aria-label="Pay Matinee"]');
+  await shows(broke, ", declined");
+  await press(eve, '[aria-label="Pay Matinee"]');
+  await shows(eve, ", paid");
+  await book(eve, "Matinee");
+  await owns(eve, "Matinee", "Matinee");
+  await owns(eve, "Matinee");
+  await owns(broke);
+  await shows(broke, "Matinee 39 left");
+  expect([[...started.payments.charges.values()], errors]).toEqual([["eve"], []]);
+});
 
 test.skipIf(browser === undefined)("a page of another origin is told why it cannot connect", async () => {
   const page = await browser!.newPage();
