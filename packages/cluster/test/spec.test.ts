@@ -32,7 +32,7 @@ function filesUnder(directory: string): string[] {
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = featureVersion.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
-  expect(numbered).toEqual(Array.from({ length: 69 }, (_, i) => `TX-${i + 1}`));
+  expect(numbered).toEqual(Array.from({ length: 70 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
@@ -91,6 +91,7 @@ test("every invariant has a scenario", () => {
       "idle-shards",
       "shard-down",
       "local-tables",
+      "../../../app/test/pipeline",
       "full-nodes",
       "starvation.slow",
       "large-entries.long",

@@ -32,7 +32,7 @@ const underFaults: readonly Mutant[] = [
     name: "ap-7-uncommitted-chunk-known",
     description: "A queue remembers the chunk of an attempt that has not committed.",
     file: app("execution/outcome-log.ts"),
-    search: "const chunks = [...(known.get(name) ?? [])];",
+    search: "const chunks = [...(this.#earlierWindows?.get(name)?.chunks ?? known.get(name) ?? [])];",
     replace: "const chunks = known.get(name) ?? [];\n    known.set(name, chunks);",
   },
   {
@@ -60,7 +60,7 @@ const underFaults: readonly Mutant[] = [
     name: "ap-23-batch-ignores-order",
     description: "A call joins a batch although its predecessor has been evicted.",
     file: app("order/position.ts"),
-    search: "(previous.isHeld && previous.includedIn === batch)",
+    search: "(previous.isHeld && batches.includes(previous.includedIn!))",
     replace: "previous.isHeld",
   },
   {

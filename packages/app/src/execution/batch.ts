@@ -1,5 +1,6 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
+import type { Environment } from "../options.ts";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
 import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
@@ -22,63 +23,84 @@ export interface BatchedCall extends Call {
   isEvicted: boolean;
 }
 
-/**
- * @returns the replies, which hold only if the transaction commits. A call has none if it did not fit into
- *   the batch (AP-5), or has to wait for its predecessor (AP-23).
- * @throws STALLED, STUCK; the errors of the store
- */
-export async function runBatch(
-  tx: TransactionContext,
-  calls: readonly BatchedCall[],
-  log: OutcomeLog,
-): Promise<(string | undefined)[]> {
-  const { environment } = log;
-  const { limits, runtime, stuck, supervisor } = environment;
-  const outcomes = new BatchOutcomes(log, tx);
-  const replies: (string | undefined)[] = [];
-  let time: BatchTime | undefined;
-  let hasBegun = false;
-  let bytes = 0;
-  for (const call of calls) {
-    if (call.position?.mayJoin(replies) === false) {
-      replies.push(undefined);
-      continue;
-    }
-    const key = call.outcome?.key;
-    const finding = key === undefined ? undefined : outcomes.find(key);
-    let reply = finding instanceof Promise ? await finding : finding;
-    // The further calls continue in the same turn, or in one that the store or their scope has isolated.
-    if (!hasBegun && supervisor !== undefined) await isolate(supervisor);
-    hasBegun = true;
-    // Otherwise a busy node would read the outcomes, and then have time for only one call.
-    if (calls.length > 1) time ??= new BatchTime(runtime, environment.workClock, limits.batchMs);
-    if (reply === undefined && stuck.has(call)) {
-      reply = errorReply(new StuckError(call.name));
-      if (key !== undefined) outcomes.add(key, reply);
-    } else if (reply === undefined && !call.isEvicted) {
-      const scope = new CallScope(environment);
-      tx.savepoint(SAVEPOINT);
-      const end = await scope.run(call, batchedTransaction(tx, scope, call.name));
-      call.isEvicted = end.kind === "evicted" || end.kind === "stalled";
-      if (end.kind === "stalled") throw STALLED;
-      if (end.kind === "stuck") throw STUCK;
-      // The reads of a failed call stay in the transaction, so the commit confirms its error too.
-      if (end.kind !== "returned") tx.rollbackTo(SAVEPOINT);
-      tx.release(SAVEPOINT);
-      if (end.kind !== "evicted") {
-        reply = end.kind === "returned" ? end.reply : failureReply(call, end.error, environment);
-        if (key !== undefined) outcomes.add(key, reply);
-        bytes += scope.writtenBytes;
-      }
-    }
-    if (reply === undefined && key !== undefined) outcomes.reserve(key);
-    // AP-24: a call whose id has expired is sent again with a new one, so its successors must not run.
-    if (reply !== undefined && call.position !== undefined && !mayBeResent(errorCodeOf(reply)))
-      call.position.includedIn = replies;
-    replies.push(reply ?? ALONE);
-    bytes += reply?.length ?? 0;
-    if (bytes >= limits.batchBytesMax || time?.isUsedUp === true) break;
+export class BatchAttempt {
+  readonly tx: TransactionContext;
+  /**
+   * They hold only if the transaction commits. A call has none if it did not fit into the batch (AP-5), or
+   * has to wait for its predecessor (AP-23).
+   */
+  readonly replies: (string | undefined)[] = [];
+  /** The batches whose calls precede those that it runs next, for `Position.mayFollow`. */
+  readonly follows: readonly object[];
+  isFull = false;
+  readonly #environment: Environment;
+  readonly #outcomes: BatchOutcomes;
+  #time: BatchTime | undefined = undefined;
+  #bytes = 0;
+
+  /** @param before a finished attempt, without whose commit this one does not commit */
+  constructor(tx: TransactionContext, log: OutcomeLog, before?: BatchAttempt) {
+    this.tx = tx;
+    this.follows = before === undefined ? [this.replies] : [this.replies, before.replies];
+    this.#environment = log.environment;
+    this.#outcomes = new BatchOutcomes(log, tx, before === undefined ? undefined : before.#outcomes);
   }
-  outcomes.finish();
-  return replies;
+
+  /**
+   * Runs the calls that it has not seen yet, until it is full.
+   *
+   * @throws STALLED, STUCK; the errors of the store
+   */
+  async run(calls: readonly BatchedCall[]): Promise<void> {
+    const { replies, tx } = this;
+    const [environment, outcomes] = [this.#environment, this.#outcomes];
+    const { limits, runtime, stuck, supervisor } = environment;
+    let hasBegun = false;
+    while (replies.length < calls.length && !this.isFull) {
+      const call = calls[replies.length]!;
+      if (call.position?.mayFollow(this.follows) === false) {
+        replies.push(undefined);
+        continue;
+      }
+      const key = call.outcome?.key;
+      const finding = key === undefined ? undefined : outcomes.find(key);
+      let reply = finding instanceof Promise ? await finding : finding;
+      // The further calls continue in the same turn, or in one that the store or their scope has isolated.
+      if (!hasBegun && supervisor !== undefined) await isolate(supervisor);
+      hasBegun = true;
+      // Otherwise a busy node would read the outcomes, and then have time for only one call.
+      if (calls.length > 1) this.#time ??= new BatchTime(runtime, environment.workClock, limits.batchMs);
+      if (reply === undefined && stuck.has(call)) {
+        reply = errorReply(new StuckError(call.name));
+        if (key !== undefined) outcomes.add(key, reply);
+      } else if (reply === undefined && !call.isEvicted) {
+        const scope = new CallScope(environment);
+        tx.savepoint(SAVEPOINT);
+        const end = await scope.run(call, batchedTransaction(tx, scope, call.name));
+        call.isEvicted = end.kind === "evicted" || end.kind === "stalled";
+        if (end.kind === "stalled") throw STALLED;
+        if (end.kind === "stuck") throw STUCK;
+        // The reads of a failed call stay in the transaction, so the commit confirms its error too.
+        if (end.kind !== "returned") tx.rollbackTo(SAVEPOINT);
+        tx.release(SAVEPOINT);
+        if (end.kind !== "evicted") {
+          reply = end.kind === "returned" ? end.reply : failureReply(call, end.error, environment);
+          if (key !== undefined) outcomes.add(key, reply);
+          this.#bytes += scope.writtenBytes;
+        }
+      }
+      if (reply === undefined && key !== undefined) outcomes.reserve(key);
+      // AP-24: a call whose id has expired is sent again with a new one, so its successors must not run.
+      if (reply !== undefined && call.position !== undefined && !mayBeResent(errorCodeOf(reply)))
+        call.position.includedIn = replies;
+      replies.push(reply ?? ALONE);
+      this.#bytes += reply?.length ?? 0;
+      this.isFull = this.#bytes >= limits.batchBytesMax || this.#time?.isUsedUp === true;
+    }
+  }
+
+  /** Called after the last `run`. */
+  finish(): void {
+    this.#outcomes.finish();
+  }
 }

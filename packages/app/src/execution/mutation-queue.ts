@@ -1,15 +1,15 @@
 /**
- * The mutations of one route. One batch runs at a time, and the next one collects while it commits, so calls
- * on the same row do not conflict with each other. This file decides what follows each way in which a batch
- * can end (AP-6).
+ * The mutations of one route. One batch commits at a time, so calls on the same row do not conflict with each
+ * other. Meanwhile the next one collects its calls, and on a shard's leader it already runs them (AP-5). This
+ * file decides what follows each way in which a batch can end (AP-6).
  */
-import { isKhonsuError } from "@khonsu/core";
+import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import { timeOfId } from "../call-id.ts";
 import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
-import { ALONE, type BatchedCall, runBatch, STALLED, STUCK } from "./batch.ts";
+import { ALONE, BatchAttempt, type BatchedCall, STALLED, STUCK } from "./batch.ts";
 import {
   type AppStore,
   type Call,
@@ -19,10 +19,13 @@ import {
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
+import { OpenBatch, type PreviousBatch } from "./open-batch.ts";
 import { OutcomeLog } from "./outcome-log.ts";
 import { removeOutcomes, windowAt } from "./outcomes.ts";
 
 interface QueuedCall extends BatchedCall {
+  /** In the order of arrival. */
+  readonly number: number;
   /** By the runtime's clock, less the time that stuck calls have taken. */
   readonly expiresAt: number;
   readonly resolve: (reply: string) => void;
@@ -53,6 +56,8 @@ export class MutationQueue {
   /** The open calls that have ids. A batch does not search its own chunks, so it must not hold one twice. */
   readonly #open = new Map<string, UnfinishedCall>();
   #draining: Promise<void> | undefined = undefined;
+  #onChange: (() => void) | undefined = undefined;
+  #arrivals = 0;
   #nextRemovalAt = Number.NEGATIVE_INFINITY;
   /** How far the time in an id has been ahead of the runtime's clock at most. Undefined before the first. */
   #idOffsetMs: number | undefined = undefined;
@@ -123,6 +128,7 @@ export class MutationQueue {
         position,
         onFailure,
         isEvicted,
+        number: this.#arrivals++,
         expiresAt,
         resolve,
       });
@@ -131,32 +137,73 @@ export class MutationQueue {
   }
 
   readonly #wake = (): void => {
+    this.#onChange?.();
     if (this.#waiting.length > 0) this.#draining ??= this.#drain();
   };
 
   async #drain(): Promise<void> {
-    do {
+    const { nextTurn } = this.#environment;
+    let last: OpenBatch | undefined;
+    for (;;) {
       // The calls that arrive in this turn join the batch, and the node's timers and sockets are served.
-      await new Promise<void>(this.#environment.nextTurn);
-      const calls = this.#takeBatch();
-      if (calls.length === 0) break;
-      const left = await this.#commit(calls);
-      if (left.length > 0) this.#waiting = [...left, ...this.#waiting];
-      await this.#removeExpiredOutcomes();
-    } while (this.#waiting.length > 0);
+      if (last?.isEnded !== true || this.#waiting.length > 0) await new Promise<void>(nextTurn);
+      if (last?.isEnded === true) {
+        last = undefined;
+        if (this.#isRemovalDue) await this.#removeExpiredOutcomes();
+      }
+      const after = this.#isRemovalDue ? undefined : last?.predict();
+      const mayBegin = last === undefined || after !== undefined;
+      const calls = mayBegin ? this.#takeBatch(after === undefined ? [] : [after.attempt.replies]) : [];
+      if (calls.length > 0) last = await this.#begin(calls, last && { ...after!, ended: last.ended });
+      else if (last === undefined) break;
+      else await this.#nextChange();
+    }
     this.#draining = undefined;
   }
 
-  /** AP-23: takes the oldest calls that may run. Those that wait for a predecessor stay in their order. */
-  #takeBatch(): QueuedCall[] {
+  /** Resolves once the calls have run, and the write of their commit has been started. */
+  async #begin(calls: QueuedCall[], previous: PreviousBatch | undefined): Promise<OpenBatch> {
+    const batch = new OpenBatch(async (own) => {
+      const left = await this.#commit(calls, own, previous);
+      this.#putBack(left);
+    });
+    void batch.ended.then(() => this.#onChange?.());
+    await batch.executed;
+    // The node sends and syncs its entries at the end of this turn.
+    if (batch.mayBePredicted) await new Promise<void>(this.#environment.nextTurn);
+    return batch;
+  }
+
+  /** Resolves when a call may be ready to run, or the last batch has ended. */
+  async #nextChange(): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.#onChange = resolve;
+    });
+    this.#onChange = undefined;
+  }
+
+  #putBack(calls: readonly QueuedCall[]): void {
+    if (calls.length === 0) return;
+    const isInOrder = (this.#waiting[0]?.number ?? Number.POSITIVE_INFINITY) > calls.at(-1)!.number;
+    this.#waiting = calls.concat(this.#waiting);
+    if (!isInOrder) this.#waiting.sort((a, b) => a.number - b.number);
+  }
+
+  /**
+   * AP-23: takes the oldest calls that may run. Those that wait for a predecessor stay in their order.
+   *
+   * @param earlier the batches that commit before these calls if they do
+   */
+  #takeBatch(earlier: readonly object[], countMax = this.#environment.limits.batchCallsMax): QueuedCall[] {
     const [batch, blocked]: [QueuedCall[], QueuedCall[]] = [[], []];
+    const batches = [batch, ...earlier];
     let count = 0;
     if (this.#waiting.some(({ isJob }) => isJob)) this.#shareWithJobs();
     for (const call of this.#waiting) {
-      if (batch.length === this.#environment.limits.batchCallsMax) break;
+      if (batch.length === countMax) break;
       count++;
       const { position } = call;
-      const isTaken = position === undefined || position.mayJoin(batch) || this.#isClosed;
+      const isTaken = position === undefined || position.mayFollow(batches) || this.#isClosed;
       if (!isTaken && position.previous!.isLost) {
         // Its own position is lost a little later, which wakes its successor.
         this.#reply(call, OUT_OF_ORDER);
@@ -180,21 +227,56 @@ export class MutationQueue {
   }
 
   /** Runs the calls as one transaction, or else in halves. Returns those that are left for the next batch. */
-  async #commit(offered: readonly QueuedCall[]): Promise<QueuedCall[]> {
-    const environment = this.#environment;
-    const calls = this.#withoutExpired(offered);
-    if (calls.length === 0) return [];
-    const options = { ...SERIALIZABLE, maxRetries: BATCH_RETRIES, timeout: environment.limits.timeoutMs };
-    const onlyReserves = calls.every(({ isEvicted }) => isEvicted);
+  async #commit(
+    offered: readonly QueuedCall[],
+    batch?: OpenBatch,
+    previous?: PreviousBatch,
+  ): Promise<QueuedCall[]> {
+    const { limits, nextTurn } = this.#environment;
+    let calls = this.#withoutExpired(offered);
+    let onlyReserves = calls.every(({ isEvicted }) => isEvicted);
     let replies: (string | undefined)[] = [];
+    let before = previous?.attempt;
+    // After a timeout the body may still be running.
+    let isOver = false;
+    const body = async (tx: TransactionContext) => {
+      const attempt = new BatchAttempt(tx, this.#log, before);
+      const isAhead = before !== undefined;
+      before = undefined;
+      if (!isAhead && previous !== undefined) await previous.ended;
+      await attempt.run(calls);
+      if (isAhead) {
+        await previous!.ended;
+        // The replies to the previous batch are sent first, and further calls may arrive.
+        await new Promise<void>(nextTurn);
+        const room = attempt.isFull || isOver ? 0 : limits.batchCallsMax - calls.length;
+        const more = this.#withoutExpired(this.#takeBatch(attempt.follows, room));
+        onlyReserves &&= more.every(({ isEvicted }) => isEvicted);
+        calls = calls.concat(more);
+        await attempt.run(calls);
+      }
+      if (isOver) return;
+      attempt.finish();
+      // The next batch runs those that had no turn.
+      this.#putBack(calls.filter((_, i) => attempt.replies[i] === undefined));
+      calls = calls.filter((_, i) => attempt.replies[i] !== undefined);
+      replies = attempt.replies.filter((reply) => reply !== undefined);
+      batch?.onExecuted(attempt);
+    };
+    const options = {
+      ...SERIALIZABLE,
+      maxRetries: BATCH_RETRIES,
+      timeout: limits.timeoutMs,
+      after: previous?.prediction,
+    };
     let failure: { readonly error: unknown } | undefined;
     try {
-      await this.#store.transact(async (tx) => {
-        replies = await runBatch(tx, calls, this.#log);
-      }, options);
+      if (calls.length > 0) await this.#store.transact(body, options);
     } catch (error) {
       failure = { error };
     }
+    isOver = true;
+    if (previous !== undefined) await previous.ended;
     if (failure?.error === STUCK) return calls;
     const isDoubtful = failure !== undefined && isInDoubt(failure.error);
     const left: QueuedCall[] = [];
@@ -246,15 +328,22 @@ export class MutationQueue {
     return calls.filter(({ expiresAt }) => expiresAt > now);
   }
 
+  get #isRemovalDue(): boolean {
+    return (
+      this.#idOffsetMs !== undefined &&
+      !this.#isClosed &&
+      this.#environment.runtime.now() >= this.#nextRemovalAt
+    );
+  }
+
   /** Runs between two batches, because each batch reads the threshold and would conflict with it. */
   async #removeExpiredOutcomes(): Promise<void> {
     const { limits, onEvent, runtime, wallClock } = this.#environment;
-    if (this.#idOffsetMs === undefined || this.#isClosed || runtime.now() < this.#nextRemovalAt) return;
     this.#nextRemovalAt = runtime.now() + limits.retentionMs / REMOVALS_PER_RETENTION;
     // This is more than a batch adds, so the removal catches up under any load.
     const limit = 4 * limits.batchCallsMax;
     // A clock that is ahead would expire the callers' ids, and so make them adopt its time.
-    const end = windowAt(Math.min(wallClock(), runtime.now() + this.#idOffsetMs) - limits.retentionMs);
+    const end = windowAt(Math.min(wallClock(), runtime.now() + this.#idOffsetMs!) - limits.retentionMs);
     this.#log.forgetBefore(end);
     try {
       const hasMore = await this.#store.transact((tx) => removeOutcomes(tx, this.#log.route, end, limit), {

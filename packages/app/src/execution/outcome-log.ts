@@ -68,6 +68,7 @@ export class BatchOutcomes {
   readonly #log: OutcomeLog;
   readonly #tx: TransactionContext;
   readonly #windows = new Map<string, OpenWindow>();
+  readonly #earlierWindows: ReadonlyMap<string, OpenWindow> | undefined;
   /** The keys that have an entry, but no reply yet. */
   readonly #reserved = new Set<string>();
   #threshold: string | undefined = undefined;
@@ -75,9 +76,11 @@ export class BatchOutcomes {
   #window: OpenWindow | undefined = undefined;
   #hash = 0;
 
-  constructor(log: OutcomeLog, tx: TransactionContext) {
+  /** @param before those of a finished batch, without whose commit this one does not commit */
+  constructor(log: OutcomeLog, tx: TransactionContext, before?: BatchOutcomes) {
     this.#log = log;
     this.#tx = tx;
+    this.#earlierWindows = before === undefined ? undefined : before.#windows;
   }
 
   /** The reply that the call gets without running; undefined if it has to run. */
@@ -134,7 +137,7 @@ export class BatchOutcomes {
     this.#threshold ??= await readThreshold(this.#tx, route);
     if (name <= this.#threshold) return expiredReply(environment.wallClock(), this.#threshold);
     const table = outcomeTable(this.#tx, route);
-    const chunks = [...(known.get(name) ?? [])];
+    const chunks = [...(this.#earlierWindows?.get(name)?.chunks ?? known.get(name) ?? [])];
     const next = chunkKey(name, chunks.length);
     if ((await table.get(next)) !== undefined) {
       // A slash follows the dot in ASCII.

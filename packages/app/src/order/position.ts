@@ -37,10 +37,10 @@ export class Position {
     return previous !== undefined && previous.#state !== "released" ? previous : undefined;
   }
 
-  /** Whether the call may run in this batch, after the calls that it already includes. */
-  mayJoin(batch: object): boolean {
+  /** Whether the call may run after the calls that these batches already include. */
+  mayFollow(batches: readonly object[]): boolean {
     const { previous } = this;
-    return previous === undefined || (previous.isHeld && previous.includedIn === batch);
+    return previous === undefined || (previous.isHeld && batches.includes(previous.includedIn!));
   }
 
   /** Calls `send` as soon as the order allows it, and returns its reply. */

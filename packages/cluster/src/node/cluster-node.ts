@@ -132,6 +132,8 @@ export class ClusterNode {
       clockOf: (shard) => this.#hosted.get(shard)?.replica.log.machine.clock,
       readLocally: (shard, at, read, epoch) =>
         this.#isClosed ? undefined : this.#hosted.get(shard)?.replica.readLocally(at, read, epoch),
+      predictLocally: (id) =>
+        this.#isClosed ? undefined : this.#hosted.get(id.home)?.replica.predictLocally(id),
       onClockSkew: () => this.clock.doubt(),
     });
     this.coordinators = new CoordinatorDriver({

@@ -36,6 +36,7 @@ export interface RouterOptions {
    */
   readonly clockOf?: (shard: number) => CommitTimestamp | undefined;
   readonly readLocally?: LocalRead;
+  readonly predictLocally?: ShardAccess["predictLocally"];
   /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
   /** How long all nodes together may take, in milliseconds. Default 10,000. */
@@ -71,6 +72,7 @@ interface PendingCall {
 /** @internal */
 export class Router implements ShardAccess {
   readonly readLocally: LocalRead | undefined;
+  readonly predictLocally: ShardAccess["predictLocally"];
   readonly #options: RouterOptions;
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
@@ -84,6 +86,7 @@ export class Router implements ShardAccess {
 
   constructor(options: RouterOptions) {
     this.readLocally = options.readLocally;
+    this.predictLocally = options.predictLocally;
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#giveUp(now));
     this.#totalMs = options.totalMs ?? 10_000;

@@ -93,6 +93,8 @@ export interface Consensus {
    */
   readBarrier(): Promise<void>;
   status(): ConsensusStatus;
+  /** On the leader, the number of proposals from all replicas that it has accepted and not yet applied. */
+  unappliedCount?(): number;
   /**
    * Resolves once the replica's writes so far are durable, and rejects if they failed. A log needs it if a
    * new replica is open before its identity is on the disk.

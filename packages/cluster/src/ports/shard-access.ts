@@ -22,6 +22,20 @@ export interface ShardAccess {
   ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
   /** The table of a read, from a replica in this process. Undefined if the read takes a request. @internal */
   readonly readLocally?: LocalRead | undefined;
+  /** Undefined unless a replica in this process leads, and has the commit as its next entry. @internal */
+  readonly predictLocally?: ((id: TransactionId) => Prediction | undefined) | undefined;
+}
+
+/** The state of a shard after a commit that is not decided yet (TX-70). @internal */
+export interface Prediction {
+  readonly shard: number;
+  /** That of the commit. */
+  readonly timestamp: CommitTimestamp;
+  /** Whether the shard has had exactly this state at the timestamp. Undefined until it is `settled`. */
+  readonly hasHeld: boolean | undefined;
+  readonly settled: Promise<void>;
+  /** Like `ShardAccess.readLocally` at the timestamp. It must not be settled. */
+  read(read: RowsRead, epoch: number | undefined): LocalValue | undefined;
 }
 
 /** @internal */

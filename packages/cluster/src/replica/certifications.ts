@@ -14,6 +14,7 @@ import type { Runtime } from "@khonsu/core";
 import type { ClaimRequest } from "../ports/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { CommitRequest } from "../ports/messages.ts";
+import type { Prediction } from "../ports/shard-access.ts";
 import { unmergeable } from "../shard/certify.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { RowError } from "../shard/row-error.ts";
@@ -29,6 +30,7 @@ import { writesToBuild } from "./index-builds.ts";
 import type { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { estimateMemory } from "./memory-estimate.ts";
+import type { ReadBefore } from "./predicted-commit.ts";
 import { RequestedClaims } from "./requested-claims.ts";
 import type { AppliedEntry, ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
@@ -67,11 +69,19 @@ interface PendingCertification {
   isComputedEarly?: boolean;
 }
 
+interface LastProposal {
+  readonly id: TransactionId;
+  /** Undefined once its prediction is made or declined. */
+  command: Uint8Array | undefined;
+  prediction: Prediction | undefined;
+}
+
 export class Certifications {
   readonly #options: CertificationsOptions;
   readonly #claims: Claims;
   readonly #requested: RequestedClaims;
   #inProgress = new TransactionMap<PendingCertification>();
+  #last: LastProposal | undefined = undefined;
 
   constructor(options: CertificationsOptions) {
     this.#options = options;
@@ -100,6 +110,18 @@ export class Certifications {
     return entry?.isComputedEarly === true ? entry.status?.catch(() => {}) : undefined;
   }
 
+  /** See `ShardAccess.predictLocally`. */
+  predict(id: TransactionId, readBefore: ReadBefore): Prediction | undefined {
+    const { consensus, log } = this.#options;
+    const last = this.#last;
+    if (last === undefined || compareTransactionIds(last.id, id) !== 0) return undefined;
+    if (last.command !== undefined && consensus.status().isLeader && consensus.unappliedCount?.() === 1) {
+      last.prediction = log.predict(last.command, readBefore);
+      last.command = undefined;
+    }
+    return last.prediction;
+  }
+
   /** Resolves with the status of the transaction once it is applied. Rejects if the outcome is not known. */
   submit(request: Certification): Promise<ShardStatus> {
     const { id } = request;
@@ -116,6 +138,7 @@ export class Certifications {
     const end = () => {
       // V8 keeps the old tables of a long-lived map, with their entries, until its next full collection.
       entry.request = entry.status = undefined;
+      if (this.#last?.id === id) this.#last = undefined;
       if (this.#inProgress.get(id) === entry) this.#inProgress.delete(id);
       if (this.#inProgress.size === 0) this.#inProgress = new TransactionMap();
     };
@@ -135,6 +158,8 @@ export class Certifications {
       },
       (error) => {
         end();
+        // No entry may follow for a long time.
+        this.#options.log.endPrediction();
         throw error;
       },
     );
@@ -247,9 +272,9 @@ export class Certifications {
     const { throttle, consensus, log } = this.#options;
     const command = log.encode(request);
     const admitted = throttle?.admit(request.request.writes, command.length, uploadedBytes(request.request));
-    return admitted === undefined
-      ? consensus.propose(command)
-      : admitted.then(() => consensus.propose(command));
+    if (admitted !== undefined) return admitted.then(() => consensus.propose(command));
+    this.#last = { id: request.id, command, prediction: undefined };
+    return consensus.propose(command);
   }
 
   /**

@@ -21,12 +21,13 @@ import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
-import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
+import { decodeCommand, encodeChecked } from "../wire/command-codec.ts";
 import { CommitHistory, type LogMark } from "./commit-history.ts";
 import { EarlyResults } from "./early-results.ts";
 import { IndexBuilds } from "./index-builds.ts";
 import { KeyIndexes } from "./key-indexes.ts";
 import { LoadSampler } from "./load-sampler.ts";
+import { PredictedCommit, type ReadBefore } from "./predicted-commit.ts";
 import { PreviousEpoch } from "./previous-epoch.ts";
 import { SharedCommits } from "./shared-commits.ts";
 
@@ -62,6 +63,7 @@ export class ShardLog implements LogApplication {
   #next: Command | undefined = undefined;
   /** What `encode` has decoded, until its entry is applied or dropped. */
   readonly #proposed = new WeakMap<Uint8Array, Command>();
+  #prediction: PredictedCommit | undefined = undefined;
   #isPreparing = false;
   /** Resolves once the tables of all complete passes of a migration are indexed. */
   #indexingArrived: Promise<void> | undefined = undefined;
@@ -134,9 +136,30 @@ export class ShardLog implements LogApplication {
 
   /** Like `encodeChecked`. If this replica applies the same array, it uses what the check has decoded. */
   encode(command: Command): Uint8Array {
-    const bytes = encodeCommand(command);
-    this.#proposed.set(bytes, decodeCommand(bytes));
-    return bytes;
+    return encodeChecked(command, this.#proposed);
+  }
+
+  /** @param command a result of `encode`, which is the next entry unless this replica loses its leadership */
+  predict(command: Uint8Array, readBefore: ReadBefore): PredictedCommit | undefined {
+    const decoded = this.#proposed.get(command);
+    if (decoded?.kind !== "commit" || decoded.participants.length > 1) return undefined;
+    const { id, request } = decoded;
+    const { versions } = this.#machine;
+    const indexes = this.keyIndexes;
+    if (
+      (indexes?.forWrites(request.writes, versions) ?? indexes?.forSnapshot(request, versions)) !== undefined
+    )
+      return undefined;
+    this.endPrediction();
+    const installed = this.#machine.predict(id, request);
+    this.#prediction = installed && new PredictedCommit(this.shard, installed, readBefore);
+    return this.#prediction;
+  }
+
+  /** @param installed by the entry that follows the prediction. Default: the prediction has failed. */
+  endPrediction(installed?: Applied["installed"]): void {
+    this.#prediction?.settle(installed);
+    this.#prediction = undefined;
   }
 
   #decode(bytes: Uint8Array): Command {
@@ -148,8 +171,7 @@ export class ShardLog implements LogApplication {
 
   prepare(command: Uint8Array): Promise<void> | undefined {
     if (this.#runtime === undefined) return undefined;
-    const decoded = this.#decode(command);
-    this.#next = this.earlyResults!.commandOf(command) ?? decoded;
+    this.#next = this.earlyResults!.commandOf(command) ?? this.#decode(command);
     this.#nextBytes = command;
     const steps = this.#machine.preparing(this.#next);
     const request = "request" in this.#next ? this.#next.request : undefined;
@@ -200,6 +222,7 @@ export class ShardLog implements LogApplication {
     for (const write of request?.writes ?? NO_ITEMS) this.#rebuiltBytes += rebuiltBytesOf(write, versions);
     const decided = decoded.kind === "decide" ? this.#machine.preparedAs(decoded.id) : undefined;
     const applied = this.#machine.apply(decoded);
+    this.endPrediction(applied.installed);
     const mark = request && this.#history.noteCertification(this.#machine.clock);
     if (decided !== undefined && applied.status?.kind === "committed")
       this.#history.noteDecision(decided.timestamp, applied.status.value.timestamp);
@@ -283,6 +306,7 @@ export class ShardLog implements LogApplication {
   }
 
   #restored(machine: ShardStateMachine): void {
+    this.endPrediction();
     this.#machine = machine;
     this.#lastPiece = this.#indexingArrived = undefined;
     this.#previousEpoch = undefined;

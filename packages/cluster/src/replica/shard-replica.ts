@@ -17,7 +17,7 @@ import type {
   ShardRequest,
   ShardResponse,
 } from "../ports/messages.ts";
-import type { LocalValue } from "../ports/shard-access.ts";
+import type { LocalValue, Prediction } from "../ports/shard-access.ts";
 import { changesAfter, hasLargeValue } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import { ROWS_VERSION } from "../shard/feature-versions.ts";
@@ -170,6 +170,13 @@ export class ShardReplica {
     const isKept = () =>
       log.machine === machine && at >= machine.versions.gcThreshold && machine.migration.state === state;
     return { version: found.version, value: found.value, isKept };
+  }
+
+  /** See `ShardAccess.predictLocally`. */
+  predictLocally(id: TransactionId): Prediction | undefined {
+    return this.#certifications.predict(id, (read, epoch) =>
+      this.readLocally(this.log.machine.clock, read, epoch),
+    );
   }
 
   /** TX-63: why the shard accepts no new data, in sentences; undefined if it does. @internal */

@@ -7,6 +7,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { AbortScope, Conflict, TransactHost } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import { type LockResponse, WATCH_TIMEOUT_MS } from "../ports/messages.ts";
+import type { Prediction } from "../ports/shard-access.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -22,7 +23,12 @@ import { certifySnapshot } from "./snapshots/certified-snapshot.ts";
 import type { TransactionStart } from "./snapshots/transaction-start.ts";
 
 /** The options of the embedded store without `deferrable`, which `consistency` replaces. */
-export type ClusterTransactOptions = ClusterTransactionOptions & Omit<TransactOptions, "deferrable">;
+export interface ClusterTransactOptions
+  extends ClusterTransactionOptions,
+    Omit<TransactOptions, "deferrable"> {
+  /** A result of `predictCommit`, which the first attempt reads and depends on (TX-70). @internal */
+  readonly after?: Prediction | undefined;
+}
 
 const BACKOFF_CAP_MS = 200;
 const MAX_RETRIES_DEFAULT = 100;
@@ -102,12 +108,14 @@ export class ClusterAttempts
 
   #begin(options: ClusterTransactOptions): ClusterState {
     const certifiesReads = this.#history.failures >= VALIDATIONS_MAX;
+    const prediction = this.#last === undefined ? options.after : undefined;
     this.#last = this.host.begin(options, true, {
       needsRecentSnapshot: this.#wasTooOld,
       certifiesReads,
       start: this.#start,
     });
     this.#start = this.#last.start;
+    if (prediction !== undefined) this.#last.follow(prediction);
     return this.#last;
   }
 

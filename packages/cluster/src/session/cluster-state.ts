@@ -4,7 +4,10 @@
  * committed there is no snapshot, and each read sees the newest version.
  */
 
+import type { TransactionId } from "@khonsu/2pc";
+
 import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type TableRules } from "@khonsu/core";
+
 import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -15,7 +18,7 @@ import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../placement/placement.ts";
 import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
-import type { CommitCoordinator, LocalValue } from "../ports/shard-access.ts";
+import type { CommitCoordinator, LocalValue, Prediction } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { TABLES_VERSION } from "../shard/feature-versions.ts";
 import type { ReadEntry, ReadRequest } from "../shard/read.ts";
@@ -164,6 +167,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
   prefetch: PrefetchedReads | undefined = undefined;
   /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */
   localTables: Map<string, object> | undefined = undefined;
+  /** Set while it commits. */
+  commitAttempt: { readonly pending: TransactionId | undefined } | undefined = undefined;
+  /** The commit whose result it reads before that is decided (TX-70). */
+  #follows: Prediction | undefined = undefined;
   /** Undefined until it writes a table that may have rules. */
   guards: GuardLog | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
@@ -304,6 +311,28 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.reads.addKey(key, seen);
     this.reads.restoreBasis(key, earlier);
     return seen;
+  }
+
+  /** TX-70: makes a new transaction depend on a commit in progress, and read its result. */
+  follow(prediction: Prediction): void {
+    this.#follows = prediction;
+    if (!this.#checksReads && prediction.timestamp >= this.readTime().timestamp)
+      this.snapshot = prediction.timestamp;
+  }
+
+  /**
+   * Undefined if there is nothing to wait for.
+   *
+   * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE` unless the prediction that it follows has held
+   */
+  confirmPrediction(): Promise<void> | undefined {
+    const prediction = this.#follows;
+    if (prediction === undefined || prediction.hasHeld === true) return undefined;
+    return prediction.settled.then(() => {
+      if (prediction.hasHeld === true) return;
+      const message = "Cannot continue: the commit whose writes the transaction has read did not take place";
+      throw new ClusterError("KHONSU_SERIALIZATION_FAILURE", message, { retryable: true });
+    });
   }
 
   /** Takes the snapshot from rows that a shard has sent before the first read, unless they are too old. */
@@ -607,12 +636,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.#checkAlive();
     if (snapshot === undefined || shards.readLocally === undefined) return undefined;
     const shard = (keys ?? shards.placement).shardOf(read.key);
-    const local = shards.readLocally(shard, snapshot, read, keys?.epochOf(shard));
+    const [epoch, prediction] = [keys?.epochOf(shard), this.#follows];
+    const isAhead = prediction !== undefined && prediction.hasHeld !== true;
+    if (isAhead && (prediction.hasHeld === false || prediction.shard !== shard)) return undefined;
+    const local = isAhead ? prediction.read(read, epoch) : shards.readLocally(shard, snapshot, read, epoch);
     if (local === undefined || !this.#admits(shard, snapshot, [read])) return undefined;
     this.noteRead();
     this.reads.requests++;
     this.isFresh = false;
-    seen.note(shard, snapshot);
+    if (!isAhead) seen.note(shard, snapshot);
     return local;
   }
 
@@ -746,10 +778,20 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   request(shard: number, request: ShardRequest): Promise<ServedResponse> {
-    const response = this.host.shards.ask(shard, request);
+    const ahead = this.#follows?.hasHeld === true ? undefined : this.#follows;
+    const response =
+      ahead === undefined ? this.host.shards.ask(shard, request) : this.#callAfter(ahead, shard, request);
     const onEnd = () => this.#openRequests--;
     this.#openRequests++;
     response.then(onEnd, onEnd);
+    return response;
+  }
+
+  /** It sends the request even after a failure, because a node lets the code of an app continue only from a response. */
+  async #callAfter(prediction: Prediction, shard: number, request: ShardRequest): Promise<ServedResponse> {
+    await prediction.settled;
+    const response = await this.host.shards.ask(shard, request);
+    await this.confirmPrediction();
     return response;
   }
 

@@ -44,6 +44,7 @@ import {
 } from "@khonsu/core/tables";
 import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
+import type { Prediction } from "../ports/shard-access.ts";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
@@ -113,6 +114,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
    */
   get age(): number | undefined {
     return this.#state.staleSnapshot?.ageMs;
+  }
+
+  /** While it commits: what another transaction can follow, if a local replica knows it. @internal */
+  predictCommit(): Prediction | undefined {
+    const { commitAttempt, host, status } = this.#state;
+    const id = status === "committing" ? commitAttempt?.pending : undefined;
+    return id && host.shards.predictLocally?.(id);
   }
 
   /** In a rescue, once it has read: the commits that it shows only in part. @internal */

@@ -58,6 +58,8 @@ export interface CommitAttempt {
 export async function commitReadOnly(tx: ClusterState): Promise<void> {
   const { reads } = tx;
   if (tx.consistency !== "strict") return;
+  const predicted = tx.confirmPrediction();
+  if (predicted !== undefined) await predicted;
   if (reads.peeked !== undefined && reads.requests + reads.peeked.size > 1) return validateReads(tx, true);
   tx.followKeys();
   const isExempt = reads.requests <= 1 && (tx.isFresh || reads.requests === 0);
@@ -117,6 +119,8 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   const { runtime } = tx.host;
   let deadline: number | undefined;
   let namesViolations = false;
+  const predicted = tx.confirmPrediction();
+  if (predicted !== undefined) await predicted;
   if (tx.guards !== undefined) await verifyReferences(tx);
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;

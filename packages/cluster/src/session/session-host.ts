@@ -187,6 +187,7 @@ export class SessionHost implements ClusterHost {
     state.status = "committing";
     state.localTables = undefined;
     const attempt: CommitAttempt = { pending: undefined, isAbandoned: false };
+    state.commitAttempt = attempt;
     const certifying = this.#certify(state, attempt);
     try {
       const timestamp = await (abort === undefined ? certifying : abort.race(certifying));

@@ -156,6 +156,8 @@ export class ShardStateMachine {
   #featureVersion: number = MERGE_VERSION;
   /** The result of certifying the entry that is being applied. */
   #certified: Certified | undefined = undefined;
+  /** The result of `predict`, until the next entry is applied. */
+  #predicted: { readonly request: ShardTransaction; readonly verdict: Certified } | undefined = undefined;
 
   /**
    * @param versions the checkpoint's versions, if they are already restored. Its `entries` are then not read.
@@ -327,6 +329,26 @@ export class ShardStateMachine {
     );
   }
 
+  /**
+   * TX-70: what a commit in this shard alone installs if it is the next entry, which then finds the verdict
+   * if it has the same object. The tables take the changes now, so any other entry would have to copy them.
+   *
+   * @internal
+   * @returns undefined, with nothing done, unless it is cheap and commits all its writes
+   */
+  predict(id: TransactionId, request: ShardTransaction): Applied["installed"] {
+    if (this.#prepared.size > 0 || this.statusOf(id).kind !== "unknown") return undefined;
+    if (isExpensive(request, this.versions) || this.#refuseOutdated(request) !== undefined) return undefined;
+    const timestamp = assignTimestamp(request, this.#clock);
+    if (timestamp === undefined) return undefined;
+    const verdict = certify(withoutRecords(request, this.#featureVersion), this.#context());
+    if (verdict.kind !== "certified" || verdict.conflicts.length + verdict.ignored.length > 0)
+      return undefined;
+    this.#predicted = { request, verdict };
+    for (const { value } of verdict.installs) value?.install();
+    return { timestamp, installs: verdict.installs };
+  }
+
   /** Whether the transaction is up to date without resolving a conflict. @internal */
   hasNoConflicts(transaction: ShardTransaction): boolean {
     if (this.#refuseOutdated(transaction) !== undefined) return false;
@@ -355,6 +377,7 @@ export class ShardStateMachine {
    * log cannot contain the entry. The state is then unchanged, and the replica has to stop.
    */
   apply(command: Command): Applied {
+    if (command.kind !== "commit") this.#predicted = undefined;
     switch (command.kind) {
       case "advance":
         // TX-4: a timestamp above the limit changes nothing.
@@ -524,7 +547,7 @@ export class ShardStateMachine {
     const { status, change } = this.#table.apply(record);
     const installed = this.#carryOut(record, change);
     // Its changes may lead to the table before them, which an idle shard would keep in memory.
-    this.#certified = undefined;
+    this.#certified = this.#predicted = undefined;
     // UP-3: after a refusal or an abort the pieces are kept for the next attempt.
     if (installed !== undefined && request?.uploads !== undefined) {
       for (const { id } of request.uploads) this.#dropUpload(id);
@@ -616,7 +639,10 @@ export class ShardStateMachine {
     if (timestamp === undefined) return { kind: "refused", reason: { kind: "timestamp-limit" } };
     const resolved = this.uploads.resolve(transaction);
     if ("kind" in resolved) return { kind: "no", reason: resolved };
-    const verdict = certify(withoutRecords(resolved, this.#featureVersion), this.#context());
+    const verdict =
+      this.#predicted?.request === transaction
+        ? this.#predicted.verdict
+        : certify(withoutRecords(resolved, this.#featureVersion), this.#context());
     if (verdict.kind !== "certified") return { kind: "no", reason: verdict };
     this.#certified = verdict;
     const own = { timestamp, ignored: verdict.ignored };

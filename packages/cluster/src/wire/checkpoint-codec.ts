@@ -22,7 +22,7 @@ import type {
 } from "../shard/state-machine.ts";
 import { CheckpointReader, type TableEntry } from "./checkpoint-reader.ts";
 import { CheckpointRecord, OutcomeEntry } from "./gen/checkpoint.ts";
-import { type SavedPlace, TableSaver } from "./saved-tables.ts";
+import { type SavedPosition, TableSaver } from "./saved-tables.ts";
 
 /** The format is the feature version of the shard. */
 export const FORMAT = LATEST_VERSION;
@@ -127,7 +127,7 @@ function* records(checkpoint: ShardCapture): Generator<Uint8Array, undefined> {
         if (bytes !== undefined) yield* following(writer, [bytes]);
       }
     }
-    const entry = { key, timestamp, value, size, saved: tables?.placeOf(key, value) };
+    const entry = { key, timestamp, value, size, saved: tables?.positionOf(key, value) };
     yield* following(writer, writeVersion(writer, entry, older));
     older = entry;
     versions++;
@@ -160,7 +160,7 @@ function writeRecord(writer: WireWriter, record: CheckpointRecord): void {
 
 type SizedEntry = CheckpointEntry & {
   readonly size: number | undefined;
-  readonly saved: SavedPlace | undefined;
+  readonly saved: SavedPosition | undefined;
 };
 
 /** @returns the chunks that follow the record */

@@ -24,11 +24,13 @@ export function decodeCommand(bytes: Uint8Array): Command {
  * Encodes a command that is to be proposed. In the log, an entry that cannot be decoded would stop every
  * replica, and no decoder has checked the parts that come from a session on the leader's node.
  *
+ * @param decoded gets what the check has decoded, by the result
  * @throws ClusterError as `decodeCommand`
  */
-export function encodeChecked(command: Command): Uint8Array {
+export function encodeChecked(command: Command, decoded?: WeakMap<Uint8Array, Command>): Uint8Array {
   const bytes = encodeCommand(command);
-  decodeCommand(bytes);
+  const checked = decodeCommand(bytes);
+  decoded?.set(bytes, checked);
   return bytes;
 }
 

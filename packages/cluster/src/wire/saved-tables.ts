@@ -13,7 +13,7 @@ import type { CheckpointRecord, SavedRows, SavedTableEnd, SavedUndo, ValueChunks
 const REPLAY_COST = 16;
 
 /** How the record of a version refers to the last saved table. */
-export type SavedPlace = Pick<ValueChunks, "changes" | "replaced">;
+export type SavedPosition = Pick<ValueChunks, "changes" | "replaced">;
 
 type SavedPart = [record: CheckpointRecord, following: Uint8Array | undefined];
 
@@ -58,7 +58,7 @@ export class TableSaver {
   }
 
   /** To be called once for each version, after `before`. Undefined unless its rows are saved. */
-  placeOf(key: string, value: ShardValue | undefined): SavedPlace | undefined {
+  positionOf(key: string, value: ShardValue | undefined): SavedPosition | undefined {
     const saved = this.#saved;
     if (saved?.key !== key || value?.table === undefined) return undefined;
     const [later, replacesChunks] = [saved.last.changeCountSince(value.table), this.#replacesChunks];

@@ -179,6 +179,12 @@ export class Driver {
     return this.asApplied(this.replica.brief());
   }
 
+  /** On the leader, the number of entries and proposals that it will apply before a new one. */
+  unappliedCount(): number {
+    const { last, proposalsQueued } = this.replica.status();
+    return last - this.applied + proposalsQueued + this.gathering.length;
+  }
+
   private asApplied<T extends Pick<Status, "applied">>(status: T): T {
     const { applied } = this;
     return applied >= status.applied ? status : { ...status, applied };

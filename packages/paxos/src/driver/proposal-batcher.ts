@@ -35,6 +35,10 @@ export class ProposalBatcher {
     return this.proposals.length === 1 || this.isFull;
   }
 
+  get length(): number {
+    return this.proposals.length;
+  }
+
   get isEmpty(): boolean {
     return this.proposals.length === 0;
   }

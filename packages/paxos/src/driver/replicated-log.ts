@@ -177,6 +177,11 @@ export class ReplicatedLog {
     return { isLeader: leading, leader: node, applied, isReplaying: replaying };
   }
 
+  /** Like `Driver.unappliedCount`. */
+  unappliedCount(): number {
+    return this.#driver.unappliedCount();
+  }
+
   /** The complete status, for operators and metrics. */
   describe(): Status {
     return this.#driver.status();

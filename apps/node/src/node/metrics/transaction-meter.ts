@@ -47,6 +47,7 @@ export class TransactionMeter {
     return {
       placement: inner.placement,
       readLocally: inner.readLocally,
+      predictLocally: inner.predictLocally,
       ask: async (shard, request, timeoutMs) => {
         const response = await inner.ask(shard, request, timeoutMs);
         if (request.kind === "validate") this.#noteValidation(response);

@@ -1,0 +1,55 @@
+/** A batch until all of its calls are answered or queued again, as the next batch sees it. */
+import type { BatchAttempt } from "./batch.ts";
+
+/** A transaction of a session in a node (TX-70). */
+interface Predictable {
+  predictCommit?(): object | undefined;
+}
+
+/** An attempt that is committing, and whose result the store lets the next batch read. */
+export interface PredictedAttempt {
+  readonly attempt: BatchAttempt;
+  /** For the option `after` of `transact`. */
+  readonly prediction: object;
+}
+
+export interface PreviousBatch extends PredictedAttempt {
+  readonly ended: Promise<void>;
+}
+
+export class OpenBatch {
+  /** Resolves once the calls have run, or the batch has ended. */
+  readonly executed: Promise<void>;
+  /** It never rejects. */
+  readonly ended: Promise<void>;
+  isEnded = false;
+  #attempt: BatchAttempt | undefined = undefined;
+  #resolveExecuted: () => void = () => {};
+
+  constructor(run: (batch: OpenBatch) => Promise<void>) {
+    this.executed = new Promise((resolve) => {
+      this.#resolveExecuted = resolve;
+    });
+    this.ended = run(this).then(() => {
+      this.isEnded = true;
+      this.#attempt = undefined;
+      this.#resolveExecuted();
+    });
+  }
+
+  /** Called when an attempt is about to commit. */
+  onExecuted(attempt: BatchAttempt): void {
+    this.#attempt = attempt;
+    this.#resolveExecuted();
+  }
+
+  get mayBePredicted(): boolean {
+    return (this.#attempt?.tx as Predictable | undefined)?.predictCommit !== undefined;
+  }
+
+  predict(): PredictedAttempt | undefined {
+    const attempt = this.#attempt;
+    const prediction = (attempt?.tx as Predictable | undefined)?.predictCommit?.();
+    return prediction && { attempt: attempt!, prediction };
+  }
+}
