@@ -24,6 +24,7 @@ export type {
   IngestTarget,
   SqlCall,
   SqlDatabase,
+  SqlForeignKey,
   SqlRows,
   SqlSession,
   SqlStatement,

@@ -79,6 +79,25 @@ export interface SqlTable {
   readonly name: string;
   readonly columns?: Schema | undefined;
   readonly primaryKey: readonly string[];
+  /** The name of the primary key. */
+  readonly keyName?: string | undefined;
+  readonly foreignKeys?: readonly SqlForeignKey[] | undefined;
+}
+
+/** A reference from the columns of a table to a key of its parent. */
+export interface SqlForeignKey {
+  readonly name: string;
+  readonly columns: readonly string[];
+  /** The referenced table, with the name and the columns of its primary key or unique index. */
+  readonly parent: {
+    readonly schema: string;
+    readonly name: string;
+    readonly keyName: string;
+    readonly columns: readonly string[];
+  };
+  /** "restrict" is verified at the end of a statement, so clients are told that it is NO ACTION. */
+  readonly onDelete: "restrict" | "cascade" | "set null";
+  readonly onUpdate: "restrict" | "cascade";
 }
 
 export interface IngestTarget {

@@ -92,6 +92,18 @@ export class RecordedSql implements SqlDatabase, SqlSession {
       schema: name === "a" ? "main" : "x",
       name,
       primaryKey: ["id"],
+      foreignKeys:
+        name === "a"
+          ? []
+          : [
+              {
+                name: `${name} to a`,
+                columns: ["p", "q"],
+                parent: { schema: "main", name: "a", keyName: "a_key", columns: ["m", "n"] },
+                onDelete: name === "b_1" ? "set null" : "restrict",
+                onUpdate: "cascade",
+              },
+            ],
       ...(columns && { columns: shape }),
     }));
   }

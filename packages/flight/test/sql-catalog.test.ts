@@ -75,6 +75,21 @@ test("schemas, keys, table types and types are reported", async () => {
   expect(texts.toArray().map((row) => row.type_name)).toEqual(["VARCHAR"]);
 });
 
+test("references are reported from either side", async () => {
+  const rows = async (...[schema, message]: Parameters<SqlClient["ask"]>) =>
+    (await client.ask(schema, message)).toArray().map((row) => Object.values(row.toJSON()).join());
+  const [first, second] = [
+    [",main,a,m,,x,b%1,p,1,b%1 to a,a_key,0,3", ",main,a,n,,x,b%1,q,2,b%1 to a,a_key,0,3"],
+    [",main,a,m,,x,b_1,p,1,b_1 to a,a_key,0,2", ",main,a,n,,x,b_1,q,2,b_1 to a,a_key,0,2"],
+  ];
+  expect(await rows(pb.CommandGetExportedKeysSchema, { table: "a" })).toEqual([...first, ...second]);
+  expect(await rows(pb.CommandGetImportedKeysSchema, { dbSchema: "x", table: "b_1" })).toEqual(second);
+  expect(await rows(pb.CommandGetCrossReferenceSchema, { pkTable: "a", fkTable: "b%1" })).toEqual(first);
+  expect(await rows(pb.CommandGetCrossReferenceSchema, { pkTable: "b_1", fkTable: "a" })).toEqual([]);
+  for (const other of [{ dbSchema: "x" }, { catalog: "other" }])
+    expect(await rows(pb.CommandGetExportedKeysSchema, { table: "a", ...other })).toEqual([]);
+});
+
 test("GetSchema returns the schema of the rows", async () => {
   const { info, ask } = { info: pb.CommandGetTablesSchema, ask: { includeSchema: true } };
   const flight = await client.info(info, ask);

@@ -18,6 +18,7 @@ export { live, type SqlOptions, type StatementOptions, sql } from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";
+export type { SqlForeignKey } from "./tables/catalog.ts";
 export type { Column } from "./tables/columns.ts";
 export type { TableRef } from "./tables/names.ts";
 export { SqlTransaction } from "./transaction.ts";

@@ -1,2 +1,4 @@
 /** `@khonsu/sql/internal`: what only the packages of Khonsu use. It may change in any release. */
+
+export { conditionText, defaultText, referenceText } from "./tables/rule-text.ts";
 export { type Statements, splitStatements, withoutComments } from "./text/statements.ts";

@@ -1,6 +1,6 @@
 /** A session: prepares statements, begins transactions, and stores whole tables. */
 
-import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { untilAborted } from "@khonsu/core/internal";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
@@ -8,10 +8,12 @@ import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { SqlStatement } from "./statement.ts";
 import { inCallback, inOrder } from "./statement-order.ts";
-import { listTables, primaryKeyOf } from "./tables/catalog.ts";
+import { foreignKeysOf, listTables, primaryKeyOf, type SqlForeignKey } from "./tables/catalog.ts";
+import { visibleFields } from "./tables/hidden-key.ts";
 import { withCatalog } from "./tables/listing.ts";
 import { mapInSlices } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
+import { KEY_NAME, keyNameOf } from "./tables/rule-text.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
 
@@ -20,10 +22,14 @@ export interface SqlTable {
   readonly name: string;
   readonly columns?: Schema | undefined;
   readonly primaryKey: readonly string[];
+  /** Absent unless a statement has named the primary key. */
+  readonly keyName?: string | undefined;
+  /** Absent if the table refers to no other. */
+  readonly foreignKeys?: readonly SqlForeignKey[] | undefined;
 }
 
 /** Other queries are recognized only by planning, which has to follow earlier changes. */
-const PLAIN_QUERY = /^\s*(select|from)\b/i;
+const PLAIN_QUERY = /^\s*(select|from)\b(?!\s*(pg_catalog\.)?setval\b)/i;
 
 export type { IngestTarget };
 
@@ -118,13 +124,16 @@ export class SqlSession {
     ...call
   }: SqlCall & { readonly columns?: boolean } = {}): Promise<readonly SqlTable[]> {
     return this.#work.read(call, (snapshot) =>
-      withCatalog(snapshot, async (tx) =>
-        mapInSlices(await listTables(tx), async (table) => ({
+      withCatalog(snapshot, async (tx) => {
+        const tables = await listTables(tx);
+        return mapInSlices(tables, async (table) => ({
           ...nameOf(table.key),
-          ...(columns && { columns: table.schema }),
+          ...(columns && { columns: new Schema([...visibleFields(table.schema)], table.schema.metadata) }),
           primaryKey: await primaryKeyOf(tx, table),
-        })),
-      ),
+          ...(table.schema.metadata.has(KEY_NAME) && { keyName: keyNameOf(table.key, table.schema) }),
+          ...(table.rules.references.length > 0 && { foreignKeys: foreignKeysOf(table, tables) }),
+        }));
+      }),
     );
   }
 

@@ -115,7 +115,8 @@ export class SqlStatement {
       if (definition !== undefined) {
         const count = await runDefinition(context, this.#work, definition, parameters);
         // A reload begins like this, whether or not the table exists.
-        if (definition.kind === "drop") call.transaction?.targets.add(keyFor(definition.table));
+        if (definition.kind === "drop")
+          for (const table of definition.tables) call.transaction?.targets.add(keyFor(table));
         return { count };
       }
       for (;;) {

@@ -1,22 +1,9 @@
 /** CREATE, ALTER and DROP, constraints, and statements beside `tx.table`. */
-import { rowsOf } from "@khonsu/files/values";
-import type { RecordBatch } from "apache-arrow";
 import { expect, test } from "vitest";
-import type { Parameters, SqlCall } from "../src/index.ts";
+import type { SqlCall } from "../src/index.ts";
 import { fixture, rows } from "./fixture.ts";
 
-const { run, db, session } = await fixture();
-
-/** The rows as "1,a; 2,b", or the number of changed rows. */
-async function ask(text: string, values?: Parameters, call?: SqlCall): Promise<string> {
-  const { rows: result, changed } = await session.execute(text, values, call);
-  if (result === undefined) return String(changed);
-  const batches: RecordBatch[] = [];
-  for await (const batch of result) batches.push(batch);
-  return batches
-    .flatMap((batch) => [...rowsOf(batch)].map((row) => Object.values(row).map(String).join()))
-    .join("; ");
-}
+const { ask, run, db, session } = await fixture();
 
 const codeOf = (text: string, call?: SqlCall) => ask(text, [], call).catch((error) => error.code);
 const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
@@ -53,16 +40,37 @@ test("definitions, statements and tx.table share one transaction and roll back t
 });
 
 test.for([
-  ["create table x (a int references y (b))", "FOREIGN KEY"],
-  ["create table x (a int check (a > 0))", "CHECK"],
+  ["create table x (a int references y (b) on delete set default)", "ON DELETE SET DEFAULT"],
+  ["create table x (a int references y (b) on update set null)", "ON UPDATE SET NULL"],
+  ["create table x (a text check (length(a) > 0))", "length(a) in CHECK"],
+  ["create table x (a int, b int, check (0 < a + b))", "a + b in CHECK"],
+  ["create table x (a text check (a like 'b%'))", "a like 'b%' in CHECK"],
+  ["create table x (a text check (a::int > 0))", "a::int in CHECK"],
+  ["create table x (a date check (a < current_date))", "current_date in CHECK"],
+  ["create table x (a int unique deferrable initially deferred)", "deferred"],
+  ["create table x (a int generated always as (1) stored)", "generated"],
+  ["create table x (a int generated always as identity (increment by 2))", "INCREMENT"],
+  ["create table x (a enum ('b'))", "ENUM"],
   ["create table x (a text collate nocase)", "COLLATE"],
   ["create table x (a int, b int as (a + 1))", "generated"],
-  ["create table x (a timestamp default now())", "DEFAULT"],
-  ["create table x (a date default current_date)", "DEFAULT"],
-  ["create table x (a int unique)", "PRIMARY KEY"],
+  ["create table x (a timestamp default now() + interval 1 day)", "DEFAULT"],
+  ["create table x (a timestamp default current_date)", "DEFAULT"],
+  ["create index i on x (a) where a > 0", "partial"],
+  ["create unique index i on x (a) nulls not distinct", "NULLS NOT DISTINCT"],
+  ["create view v as select 1", "CREATE VIEW"],
+  ["create trigger t after insert on x execute function f()", "CREATE TRIGGER"],
+  ["create type mood as enum ('calm')", "CREATE TYPE"],
+  ["create extension postgis", "CREATE EXTENSION"],
+  ["do $$ begin perform 1; end $$", "DO"],
+  ["copy x (a) from stdin", "COPY"],
+  ["select nextval('s')", "nextval"],
+  ["set search_path = other", "SET"],
+  ["set standard_conforming_strings = off", "SET"],
+  ["grant select on x to reader", "GRANT"],
+  ["\\connect other", "\\connect"],
   ["create index i on x (lower(a))", "expression"],
   ["create temp table x (a int)", "CREATE TEMP"],
-  ["alter table x alter a type text", "ALTER COLUMN"],
+  ["alter table x enable row level security", "ENABLE ROW"],
   ["explain analyze set variable a = 5", "SET"],
   ["explain (analyze) create table x (a int)", "EXPLAIN CREATE"],
 ] as const)("%s is refused by name", async ([text, name]) => {
@@ -152,7 +160,7 @@ test("a default may call functions, unless their result can change", async () =>
     "abs(random())",
     "age(date '2020-01-01')",
     "ago(interval 1 day)",
-    "uuidv7()",
+    "upper(uuidv7()::text)",
   ])
     await expect(run(`create table changing (v text default ${call})`), call).rejects.toMatchObject({
       code: "KHONSU_SQL_UNSUPPORTED",
@@ -168,7 +176,6 @@ test("constraints and indexes are added as dumps of PostgreSQL spell them", asyn
   await ask("insert into shops values (1, 'a', 'x')");
   for (const row of ["1, 'b', 'y'", "2, 'a', 'y'", "2, 'b', 'x'"])
     expect(await codeOf(`insert into shops values (${row})`)).toBe(VIOLATED);
-  expect(await codeOf("alter table shops add constraint c check (id > 0)")).toBe("KHONSU_SQL_UNSUPPORTED");
   await ask('create table "only" (a int)');
   await ask("alter table only add b int");
 });

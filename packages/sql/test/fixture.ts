@@ -2,7 +2,7 @@
 import { Khonsu } from "@khonsu/core";
 import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/values";
 import type { RecordBatch } from "apache-arrow";
-import { type SqlCall, SqlDatabase, type SqlSession } from "../src/index.ts";
+import { type Parameters, type SqlCall, SqlDatabase, type SqlSession } from "../src/index.ts";
 
 export interface Fixture {
   readonly db: Khonsu;
@@ -10,6 +10,8 @@ export interface Fixture {
   readonly session: SqlSession;
   /** The rows of a query, or the number of rows that a change changed. */
   run(text: string, parameters?: RecordBatch, call?: SqlCall): Promise<unknown>;
+  /** The rows as "1,a; 2,b", or the number of changed rows. */
+  ask(text: string, values?: Parameters, call?: SqlCall): Promise<string>;
 }
 
 /** An engine takes most of a second to start, so the files of a worker share one. It ends with the worker. */
@@ -19,7 +21,12 @@ const sql = new SqlDatabase(db, { memoryBytes: 2 ** 29 });
 /** An empty store and a new session. Call it once in a file. */
 export async function fixture(): Promise<Fixture> {
   await db.transact((tx) => {
-    for (const [key] of [...tx.scan({})]) tx.delete(key);
+    const keys = [...tx.scan({})].map(([key]) => key);
+    for (const key of keys) {
+      const dropRules = tx.describeTable(key)?.rules?.references.map(({ name }) => name) ?? [];
+      if (dropRules.length > 0) tx.alterTable(key, { dropRules });
+    }
+    for (const key of keys) tx.delete(key);
   });
   const session = sql.openSession();
   const run: Fixture["run"] = async (text, parameters, call) => {
@@ -29,7 +36,15 @@ export async function fixture(): Promise<Fixture> {
     for await (const batch of await statement.query(parameters, call)) rows.push(...rowsOf(batch));
     return rows;
   };
-  return { db, sql, session, run };
+  const ask: Fixture["ask"] = async (text, values, call) => {
+    const { rows, changed } = await session.execute(text, values, call);
+    if (rows === undefined) return String(changed);
+    const lines: string[] = [];
+    for await (const batch of rows)
+      for (const row of rowsOf(batch)) lines.push(Object.values(row).map(String).join());
+    return lines.join("; ");
+  };
+  return { db, sql, session, run, ask };
 }
 
 /** @param schema such as "id: int64, name: utf8" */

@@ -20,7 +20,7 @@ export function tablesCommand(): Command {
 
 export function describeCommand(): Command {
   const command = new Command("describe")
-    .description("Prints the columns of a table with their types, its primary key and its indexes.")
+    .description("Prints the columns of a table with their types, its primary key, indexes and rules.")
     .argument("<table>", "key of the table")
     .action((key: string, flags: Flags) =>
       print(flags, async (store) => (await describing()).columnsOf(store, key, flags)),

@@ -24,6 +24,9 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
     "npm install --prefix /opt/khonsu --omit=dev ./packages-out/*.tgz @duckdb/node-bindings@2.0.0-r.1",
     "ln -s /opt/khonsu/node_modules/.bin/khonsu /usr/local/bin/khonsu",
   ],
+  "it needs PostgreSQL, and migrations.slow.test.ts loads a dump in its style": [
+    "pg_dump --schema-only --no-privileges shop | khonsu sql --dir data",
+  ],
   "tools/other-programs/flight.py installs these packages": [
     "pip install adbc-driver-flightsql adbc-driver-manager pyarrow",
   ],

@@ -90,7 +90,7 @@ export interface BatchPageOptions extends Pick<IndexQuery, "isReverse" | "limit"
 /** How the caller of `BatchTable.replace` runs its work. @internal */
 export interface ReplaceControl {
   /** Gets the write once the rows are checked, and decides when to make it and whether to pause in it. */
-  apply(overwritten: Overwritten, write: () => Steps<void>): MaybePromise<void>;
+  apply(overwritten: Overwritten, write: () => Steps<MaybePromise<void>>): MaybePromise<void>;
   /** Runs steps that write nothing. */
   run<T>(steps: Steps<T>): MaybePromise<T>;
 }
@@ -302,13 +302,9 @@ export class BatchTable {
     if (metadata.definition?.rules !== undefined) {
       if (isLarge) noteUniqueKeys(rows, keyColumn);
       const changes = { deleted, puts, isPartial: true, isInsert };
-      let replacing: unknown;
-      await apply(overwritten, function* () {
-        replacing = tx.withRules((rules) => rules.replaceRows(name, old, rows, changes));
-        yield;
+      return apply(overwritten, function* () {
+        return tx.withRules((rules) => rules.replaceRows(name, old, rows, changes));
       });
-      await replacing;
-      return;
     }
     await apply(overwritten, function* () {
       let start = 0;

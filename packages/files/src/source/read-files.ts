@@ -7,6 +7,7 @@ import { type RecordBatch, Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { ownSchema } from "@khonsu/core/values";
 import { FileError } from "../file-error.ts";
 import { fitBatch } from "../values/fit-batch.ts";
+import { givenColumns } from "../values/omitted-columns.ts";
 import { schemaText } from "../values/type-text.ts";
 import { commonSchema, type Head, withoutStaleCopies } from "./common-schema.ts";
 import { listFiles } from "./list-files.ts";
@@ -52,7 +53,8 @@ export async function* readListed(
   const inFolders = folderColumns(all, heads, schema, (note) => sources.note(note, files[0]!.path));
   const names = [...new Set(inFolders.flat())];
   const partitions = all.map(({ partition }) => partition);
-  let whole = schema;
+  const found = [...names, ...heads.flatMap(({ columns }) => columns.map(({ field }) => field.name))];
+  let whole = schema && givenColumns(schema, found);
   if (whole === undefined) {
     const rows =
       names.length === 0 ? undefined : await partitionRows(partitions, names, { dates: options.dates });

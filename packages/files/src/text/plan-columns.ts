@@ -3,6 +3,7 @@
  * schema, matched by name.
  */
 import { Field, Schema } from "@khonsu/core/apache-arrow";
+import { givenColumns } from "../values/omitted-columns.ts";
 import { typeText } from "../values/type-text.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import type { Layout } from "./layout.ts";
@@ -25,7 +26,7 @@ export function planColumns(
   const schema =
     options.schema ?? new Schema(names.map((name, at) => new Field(name, judged[at]!.type, true)));
   const positions = new Map(names.map((name, at) => [name, at]));
-  const plans = schema.fields.map((field) => {
+  const plans = givenColumns(schema, names).fields.map((field) => {
     const at = positions.get(field.name) ?? -1;
     if (at < 0 && !(isPartial && (field.nullable || !isRectangular)))
       throw new RowFault(

@@ -20,6 +20,7 @@ import type { PlainRow } from "./build-batch.ts";
 import { buildColumn, CellError, isTextType } from "./build-column.ts";
 import { withIndices } from "./dictionaries.ts";
 import { fieldsOf } from "./map-columns.ts";
+import { givenColumns } from "./omitted-columns.ts";
 import type { Plain } from "./plain.ts";
 import { columnReaders } from "./rows.ts";
 
@@ -55,7 +56,8 @@ export function fitBatch(
   const isInOrder = names.every((found, i) => found === schema.fields[i]?.name);
   const repeated = isInOrder ? undefined : names.find((found, i) => names.indexOf(found) < i);
   if (repeated !== undefined) throw fault(`two columns are named ${JSON.stringify(repeated)}`);
-  const children = schema.fields.map((field, i) => {
+  const given = givenColumns(schema, names);
+  const children = given.fields.map((field, i) => {
     const at = names[i] === field.name ? i : names.indexOf(field.name);
     if (at < 0 && !(isPartial && field.nullable))
       throw fault(`there is no column ${JSON.stringify(field.name)}, which ${owner} has`);
@@ -68,7 +70,7 @@ export function fitBatch(
       throw error;
     }
   });
-  return uncheckedBatch(schema, children, batch.numRows);
+  return uncheckedBatch(given, children, batch.numRows);
 }
 
 /** As `fitBatch`, for rows that are added to a key: dictionaries get wider indices if they need them. */

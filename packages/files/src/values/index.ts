@@ -17,6 +17,7 @@ export { editDistance } from "./edit-distance.ts";
 export { type FitOptions, fitBatch, fitRows } from "./fit-batch.ts";
 export { commonMetadata, withoutRowNumbers } from "./metadata.ts";
 export { withNullsTyped } from "./null-types.ts";
+export { withDefaultsOf } from "./omitted-columns.ts";
 export { fromJson, type Plain, toJson, toText } from "./plain.ts";
 export type { Reader } from "./read-value.ts";
 export { columnReaders, rowsOf } from "./rows.ts";

@@ -1,10 +1,10 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
+import { batchTableOf, emptyBatchOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
-import { withCheckedText, withNullsTyped } from "@khonsu/files/values";
-import { keyInOtherCase } from "../query/similar-ref.ts";
+import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/values";
+import { keyInOtherCase, keyInPublic } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
@@ -13,7 +13,8 @@ import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { SqlCall, Work } from "../work.ts";
 import { columnsAt, fitted } from "./fitted.ts";
-import { rewriteTable, TableWriter } from "./table-writer.ts";
+import { withDefaults } from "./generated-values.ts";
+import { TableWriter } from "./table-writer.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
 export interface IngestTarget {
@@ -47,20 +48,28 @@ export async function ingest(
     }
     return table;
   };
-  const before = (await work.read(call, check))?.schemaOfRows;
+  const shape = await work.read(call, check);
+  const before = shape?.schemaOfRows;
   const isAdded = before !== undefined && target.ifPresent === "append";
   const wanted = isAdded
     ? withNullsTyped(before, withNamesOf(before, emptyBatchOf(ownSchema(given))).schema)
     : undefined;
+  const into = wanted && withDefaultsOf(wanted, shape!.metadata?.definition);
   async function* converted(): AsyncGenerator<RecordBatch, void, undefined> {
     for await (const batch of orEmpty(batches, given)) {
       const rows = toRecordBatch(batch);
-      yield checked(wanted === undefined ? rows : fitted(withNamesOf(wanted, rows), wanted));
+      yield checked(into === undefined ? rows : fitted(withNamesOf(into, rows), into));
     }
   }
   // Later statements of a transaction have to see the rows, so they stay in memory until its commit.
   const isRetyped = isAdded && wanted !== before;
-  const rows = await stageRows(isShared || isRetyped ? {} : work.store, key, converted(), call.signal);
+  const rows = await stageRows(
+    isShared || isRetyped ? {} : work.store,
+    key,
+    converted(),
+    call.signal,
+    isAdded ? "append" : "replace",
+  );
   try {
     await work.write(call, async (snapshot) => {
       const { tx, written } = snapshot;
@@ -68,12 +77,15 @@ export async function ingest(
       if (isRetyped && table !== undefined) {
         const schema = withNullsTyped(table.schemaOfRows, rows.schema);
         const old = toRecordBatch((await tx.read(key))!);
-        const all = concatWidening([fitted(old, schema), fitted(rows.batch!, schema)]);
-        return rewriteTable(snapshot, key, all, table.metadata?.definition);
+        const added = await withDefaults(batchTableOf(tx, key), schema, rows.batch!);
+        const all = concatWidening([fitted(old, schema), fitted(added, schema)]);
+        return new TableWriter(snapshot, key, table).rewrite(all);
       }
       // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
       if (isShared && isAdded && table?.metadata?.definition && rows.numRows <= LOOKUPS_MAX)
-        return new TableWriter(snapshot, key, table).insert(rows.batch!);
+        return new TableWriter(snapshot, key, table).insert(
+          await withDefaults(batchTableOf(tx, key), before, rows.batch!),
+        );
       const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
       await snapshot.write(mode === "write" ? [{ key }] : [], () => rows.writeIn(tx, { mode }));
       written.add(key);
@@ -85,10 +97,12 @@ export async function ingest(
 }
 
 /** The key of the table that a statement would mean by this name, or else the key of a new one. */
-async function keyFor(snapshot: Snapshot, { schema, table }: IngestTarget): Promise<string> {
+async function keyFor(snapshot: Snapshot, { schema, table, ifAbsent }: IngestTarget): Promise<string> {
   const key = keyOf({ schema, name: table });
   if ((await readShape(snapshot, { key })) !== undefined) return key;
-  return (await keyInOtherCase(snapshot, key, await tableKeys(snapshot))) ?? key;
+  const keys = await tableKeys(snapshot);
+  const similar = await keyInOtherCase(snapshot, key, keys);
+  return similar ?? (ifAbsent === "fail" ? await keyInPublic(snapshot, key, keys) : undefined) ?? key;
 }
 
 /** The rows with their columns spelled as in the table. */

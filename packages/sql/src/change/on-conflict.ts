@@ -5,14 +5,19 @@
  */
 import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import type { IndexDefinition } from "@khonsu/core/tables";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
 import { valueOfRows } from "../query/inputs.ts";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { SqlError } from "../sql-error.ts";
-import { positionsIn, type TableShape } from "../tables/table-shape.ts";
+import { hasHiddenKey } from "../tables/hidden-key.ts";
+import { positionsIn, type TableShape, visibleConstraints } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
+import { engineTokens } from "../text/change-target.ts";
+import { conflictClause } from "../text/conflict-clause.ts";
 import { quotedName } from "../text/quote.ts";
-import { columnsAt, fitted, fittedFrom } from "./fitted.ts";
+import { columnsAt, fitted } from "./fitted.ts";
+import { newRows } from "./generated-values.ts";
 import { changingRows, takeRows } from "./merge-rows.ts";
 import { inSlices } from "./slices.ts";
 import type { TableWriter } from "./table-writer.ts";
@@ -77,9 +82,9 @@ async function insertOnce(
   run: Run,
   readAll: () => Promise<TableValue>,
 ): Promise<RecordBatch> {
-  const { constraints, schemaOfRows: schema, columns } = writer.shape;
+  const { schemaOfRows: schema, columns } = writer.shape;
   const assigned = positionsOf(columns, target.assigned);
-  const key = constraints[0]!;
+  const key = identifying(target, writer.shape);
   if (target.kind !== "upsert" && positionsIn(schema, key.on).some((i) => assigned.includes(i)))
     throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
   let found = target.table.isRead ? undefined : await runOnColliding(writer, run);
@@ -89,9 +94,14 @@ async function insertOnce(
   }
   const { known, rows } = found;
   if (rows.numRows === 0) return rows;
-  const all = fittedFrom(rows, 0, schema);
-  const positionOf = new Map(known === undefined ? [] : writer.keysOf(known).map((each, row) => [each, row]));
-  const last = [...new Map(writer.keysOf(all).map((each, row) => [each, row]))];
+  const all = newRows(rows, schema);
+  // A null collides with nothing, so beside a hidden key each row with a null counts as new.
+  const identified = (batch: RecordBatch) =>
+    new Map(
+      writer.keysOf(batch, key).map((each, row) => [each ?? (hasHiddenKey(schema) ? Symbol() : null), row]),
+    );
+  const positionOf = known === undefined ? new Map<unknown, number>() : identified(known);
+  const last = [...identified(all)];
   const added = takeRows(
     [all],
     last.flatMap(([each, row]) => (positionOf.has(each) ? [] : [row])),
@@ -123,6 +133,21 @@ async function insertOnce(
   return rows;
 }
 
+/** The key, or in place of a hidden one, which the engine does not return, the constraint of the clause. */
+function identifying(target: PlannedTarget, shape: TableShape): IndexDefinition {
+  if (!hasHiddenKey(shape.schemaOfRows)) return shape.constraints[0]!;
+  const named = positionsOf(shape.columns, conflictClause(engineTokens(target).tokens).columns).join();
+  const all = visibleConstraints(shape);
+  return (
+    all.find(
+      ({ on }) =>
+        positionsIn(shape.schemaOfRows, on)
+          .toSorted((a, b) => a - b)
+          .join() === named,
+    ) ?? all[0]!
+  );
+}
+
 /** @returns undefined if the statement needs the whole table */
 async function runOnColliding(
   writer: TableWriter,
@@ -145,7 +170,7 @@ async function runOnColliding(
       if (error instanceof SqlError && error.code === "KHONSU_SQL_INVALID") return undefined;
       throw error;
     }
-    const added = unknownIn(fittedFrom(rows, 0, writer.shape.schemaOfRows));
+    const added = unknownIn(newRows(rows, writer.shape.schemaOfRows));
     const count = keys.size;
     for (const index of writer.shape.constraints) {
       const colliding = unknownIn(await writer.matching(index, added));

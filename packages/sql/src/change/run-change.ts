@@ -17,11 +17,14 @@ import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { KEY_COLUMN } from "../tables/combine-keys.ts";
+import { hasHiddenKey } from "../tables/hidden-key.ts";
 import { KEYS_PER_SLICE } from "../tables/many-keys.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
+import { needsKey } from "../text/check-statement.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
+import { GeneratedValues, newRows } from "./generated-values.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
@@ -82,7 +85,11 @@ async function attempt(
   const target = changeable(plan);
   const { table } = target;
   const shape = planned(await currentShape(snapshot, table));
-  const run: RunOn = (value) => runOn(context, plan, target, value, parameters);
+  const generated = new GeneratedValues(
+    table.ref.key === undefined ? undefined : batchTableOf(snapshot.tx, table.ref.key),
+    shape,
+  );
+  const run: RunOn = (value) => runDrawing(context, plan, target, value, parameters, generated);
   const readAll = async () => {
     // This brings the engine's copy up to date, so that it need not be loaded again.
     if (table.ref.key !== undefined)
@@ -93,19 +100,21 @@ async function attempt(
   let ownStart = table.columns.length;
   if (isInsert(target)) {
     const writer = new TableWriter(snapshot, table.ref.key!, shape);
+    if (target.kind === "upsert" && hasHiddenKey(shape.schemaOfRows)) throw needsKey("INSERT OR REPLACE");
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
-    else if (replacesSomeColumns(target)) {
+    else if (target.kind === "upsert" && replacesSomeColumns(target)) {
       const keyed = writer.withKey();
       // Rows cannot be looked up by a key that the table does not have yet.
       const isRead = table.isRead || shape.metadata!.keyColumn === undefined;
       const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
-      const runResolving: RunOn = (value) => runOn(context, plan, resolving, value, parameters);
+      const runResolving: RunOn = (value) =>
+        runDrawing(context, plan, resolving, value, parameters, generated);
       rows = await insertResolving(keyed, resolving, runResolving, readAll);
     } else {
       rows =
-        (await runDirect(plan, shape, undefined, parameters, signal)) ??
+        (await runDirect(plan, shape, undefined, parameters, signal, generated)) ??
         (await run(table.isRead ? await readAll() : undefined));
-      const added = fittedFrom(rows, 0, shape.schemaOfRows);
+      const added = newRows(rows, shape.schemaOfRows);
       if (signal?.aborted) throw aborted(signal);
       if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
     }
@@ -139,12 +148,37 @@ async function attempt(
   };
 }
 
+/** Only a run shows how many values of a sequence a statement needs, so it may have to run again (SQ-18). */
+async function runDrawing(
+  context: ChangeContext,
+  plan: Plan,
+  target: PlannedTarget,
+  value: TableValue | undefined,
+  parameters: RecordBatch | undefined,
+  generated: GeneratedValues,
+): Promise<RecordBatch> {
+  for (;;) {
+    const starts = await generated.starts(target);
+    const rows = await runOn(context, plan, target, value, parameters, starts);
+    if (starts.size === 0) return rows;
+    let isReserved = true;
+    for (const [i, [column, first]] of [...starts].entries()) {
+      const count = rows.numRows === 0 ? 0 : Number(rows.getChildAt(i)!.get(rows.numRows - 1)) - first + 1;
+      if (!(await generated.reserve(column, count))) isReserved = false;
+    }
+    const { schema, data, numRows } = rows;
+    if (isReserved)
+      return batchFromColumns(schema.fields.slice(starts.size), data.children.slice(starts.size), numRows);
+  }
+}
+
 async function runOn(
   { engine, cache, snapshot, signal }: ChangeContext,
   plan: Plan,
   target: PlannedTarget,
   value: TableValue | undefined,
   parameters: RecordBatch | undefined,
+  starts: ReadonlyMap<number, number>,
 ): Promise<RecordBatch> {
   const { table } = target;
   const others = plan.tables.filter((each) => each !== plan.target!.table);
@@ -158,13 +192,19 @@ async function runOn(
     lease?.release();
     inputs.release();
   };
-  const { setup, fill, text } = scratchFor(target, lease, plan.parameters.names.map(String));
+  const { setup, definition, fill, text } = scratchFor(
+    target,
+    lease,
+    plan.parameters.names.map(String),
+    starts,
+  );
   const result = await runQuery(
     engine,
     text,
     {
       setup: `${inputs.setup}\n${lease?.inline?.setup ?? ""}${setup}`,
       rows: lease?.inline?.rows,
+      definition,
       fill,
       release,
     },
@@ -226,6 +266,7 @@ async function writeChanged(
     write: async ([overwritten], write) => void writes.set(overwritten!, write),
   };
   const order = [...changedAt.keys()].sort((a, b) => changedAt[a]! - changedAt[b]!);
+  const referrers: string[] = [];
   let [start, next] = [0, 0];
   for (const [i, { key, batch }] of value.keys!.entries()) {
     if ((i + 1) % KEYS_PER_SLICE === 0) await nextTurn();
@@ -234,7 +275,8 @@ async function writeChanged(
     const own = order.slice(first, next);
     if (own.length > 0) {
       const keyShape = planned(await readShape(snapshot, { key }));
-      const { schemaOfRows: schema } = keyShape;
+      const { schemaOfRows: schema, metadata } = keyShape;
+      referrers.push(...(metadata?.definition?.rules?.referrers.filter((each) => each !== key) ?? []));
       const current = batchFromColumns(schema.fields, batch.data.children, batch.numRows, schema.metadata);
       const values = valuesFor(schema, 1)(takeRows([rows], own));
       const positions = own.map((row) => changedAt[row]! - start);
@@ -243,6 +285,11 @@ async function writeChanged(
     start += batch.numRows;
   }
   if (signal?.aborted) throw aborted(signal);
+  // The write of one key would undo what a cascade from another has done.
+  if ([...writes.keys()].some(({ key }) => referrers.includes(key)))
+    throw unsupported(
+      "A change of several keys that refer to each other is not supported. Change each alone.",
+    );
   await snapshot.write([...writes.keys()], () => atomically(snapshot.tx, [...writes.values()]));
   for (const { key } of writes.keys()) snapshot.written.add(key);
 }

@@ -21,9 +21,11 @@ export interface Scratch {
   readonly fill: string | undefined;
   /**
    * It returns all columns for INSERT, and otherwise the position and the assigned columns. The columns of
-   * the statement's own RETURNING follow.
+   * the statement's own RETURNING follow. The last value of each sequence comes before all of them.
    */
   readonly text: string;
+  /** Starts the sequences. It must run before the statement. */
+  readonly definition?: string | undefined;
 }
 
 export function isInsert({ kind }: PlannedTarget): boolean {
@@ -33,11 +35,39 @@ export function isInsert({ kind }: PlannedTarget): boolean {
 /**
  * @param lease the rows that the table starts with; undefined for none
  * @param parameters the names of the statement's parameters
+ * @param starts the first values of sequences, by the positions of their columns
  */
 export function scratchFor(
   target: PlannedTarget,
   lease: Lease | undefined,
   parameters: readonly string[],
+  starts: ReadonlyMap<number, number>,
+): Scratch {
+  if (starts.size === 0) return scratchReporting(target, lease, parameters, []);
+  const nameOf = (i: number) => `${ROW}_sequence_${i}`;
+  const columns = target.table.columns.map((column, i) =>
+    starts.has(i) ? { ...column, rule: { ...column.rule!, expression: `nextval('${nameOf(i)}')` } } : column,
+  );
+  const calls = (name: string) => [...starts.keys()].map((i) => `${name}('${nameOf(i)}') AS ${nameOf(i)}`);
+  const drawing = { ...target, table: { ...target.table, columns } };
+  const scratch = scratchReporting(drawing, lease, parameters, calls("currval"));
+  // `currval` fails before the first `nextval`, so each sequence starts one value earlier, and gives that up.
+  const sequences = [...starts].map(
+    ([i, first]) => `CREATE SEQUENCE ${nameOf(i)} MINVALUE ${first - 1} START ${first - 1};`,
+  );
+  return {
+    ...scratch,
+    setup: sequences.join("") + scratch.setup,
+    definition: `SELECT ${calls("nextval").join()}`,
+  };
+}
+
+/** @param first expressions for the first columns of the result */
+function scratchReporting(
+  target: PlannedTarget,
+  lease: Lease | undefined,
+  parameters: readonly string[],
+  first: readonly string[],
 ): Scratch {
   const { table, returning } = target;
   const create = (path: string, parts: readonly string[], values: readonly string[]) => {
@@ -52,7 +82,7 @@ export function scratchFor(
   if (isInsert(target)) {
     const parts = [...table.columns.map(definitionOf), ...(target.resolves ? constraintsOf(table) : [])];
     const values = table.columns.map(copiedValue);
-    const all = reported([...table.columns.keys()]).join(", ");
+    const all = [...first, ...reported([...table.columns.keys()])].join(", ");
     const { setup, fill } = create(path, parts, values);
     const clause = `RETURNING ${all}${own}`;
     const staged = target.resolves ? stagedInsert(target, clause, parameters) : undefined;
@@ -67,7 +97,7 @@ export function scratchFor(
   const values = [...table.needed.map((i) => copiedValue(table.columns[i]!, i)), lease?.position ?? ""];
   if (target.kind === "truncate")
     return { ...create(path, parts, values), text: `DELETE FROM ${path} RETURNING ${ROW}` };
-  const report = [ROW, ...reported(positionsOf(table.columns, target.assigned))].join(", ");
+  const report = [...first, ROW, ...reported(positionsOf(table.columns, target.assigned))].join(", ");
   const { form } = target;
   const text =
     returning !== undefined && (form?.returnsRow || expandsColumns(returning))

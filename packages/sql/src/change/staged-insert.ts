@@ -6,7 +6,7 @@
  */
 import { type PlannedTable, type PlannedTarget, pathOf, positionsOf } from "../query/planned-table.ts";
 import { definitionOf } from "../tables/columns.ts";
-import { positionsIn } from "../tables/table-shape.ts";
+import { positionsIn, visibleConstraints } from "../tables/table-shape.ts";
 import { engineTokens } from "../text/change-target.ts";
 import { isName, isSameName, tableAt } from "../text/clauses.ts";
 import { conflictClause, insertsOneRow } from "../text/conflict-clause.ts";
@@ -47,7 +47,7 @@ export function stagedInsert(
   const constraints =
     named.length > 0
       ? [positionsOf(columns, named)]
-      : table.constraints.map(({ on }) => positionsIn(table.schemaOfRows, on));
+      : visibleConstraints(table).map(({ on }) => positionsIn(table.schemaOfRows, on));
   const isSafe = constraints.length === 1 && constraints[0]!.every((i) => !columns[i]!.isNullable);
   if (isSafe || insertsOneRow(tokens.slice(0, index), nameIndex)) return undefined;
 

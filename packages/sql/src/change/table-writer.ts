@@ -13,11 +13,9 @@ import {
   type IndexDefinition,
   keyIndexOf,
   keyNameOf,
-  loadRows,
   type Overwritten,
   plainKeyName,
   type Steps,
-  type TableDefinition,
   tableBy,
 } from "@khonsu/core/tables";
 import {
@@ -50,9 +48,12 @@ export class TableWriter {
   }
 
   /** The keys of rows, for a table that has a key. */
-  keysOf(rows: RecordBatch): readonly (KeyValue | null)[] {
+  keysOf(
+    rows: RecordBatch,
+    index: IndexDefinition = this.shape.constraints[0]!,
+  ): readonly (KeyValue | null)[] {
     this.#table?.heap?.checkHeap(rows.numRows * HEAP_BYTES.mappedKey);
-    return keysIn(rows, keyNameOf(this.shape.constraints[0]!.on), this.#key);
+    return keysIn(rows, keyNameOf(index.on), this.#key);
   }
 
   /** The stored rows that equal one of `rows` in a unique index. */
@@ -69,7 +70,9 @@ export class TableWriter {
       run: inSlices,
       // Unless only SQL writes in the transaction, a program could see or undo a part of the write (SQ-11).
       apply: (overwritten, write) =>
-        this.#apply([overwritten], () => (this.#snapshot.store === undefined ? finish : inSlices)(write())),
+        this.#apply([overwritten], () =>
+          this.#snapshot.store === undefined ? finish(write()) : (inSlices(write()) as MaybePromise<void>),
+        ),
     });
   }
 
@@ -124,7 +127,11 @@ export class TableWriter {
     }
     const last = new Map(this.keysOf(rows).map((each, row) => [each, row]));
     const distinct = takeRows([rows], [...last.values()]);
-    await this.replace(await this.matching(key, distinct), distinct);
+    const old = await this.matching(key, distinct);
+    if (!this.#isReferredTo) return this.replace(old, distinct);
+    // The references need to know which row each stored one becomes, so the new rows come last.
+    const replacing = this.keysOf(old).map((each) => last.get(each)!);
+    await this.replace(old, takeRows([rows], [...new Set([...replacing, ...last.values()])]));
   }
 
   /**
@@ -144,7 +151,7 @@ export class TableWriter {
     const positions = changed?.positions ?? (await inSlices(ordering(changedAt)))[0];
     const total = batches.reduce((sum, { numRows }) => sum + numRows, 0);
     const { metadata, constraints } = this.shape;
-    if (isWhole && changed === undefined && positions.length === total)
+    if (isWhole && changed === undefined && positions.length === total && !this.#isReferredTo)
       return this.#write(narrowed(batches[0]!.slice(0, 0)));
     const keyColumn = isWhole ? await inSlices(this.#keyOfWhole(batches)) : metadata!.keyColumn;
     const old = changed?.old ?? (await inSlices(takingRows(batches, positions)));
@@ -159,6 +166,19 @@ export class TableWriter {
     const all = concatBatches(batches);
     const steps = changed === undefined ? removingRows(all, positions) : replacingRows(all, changed);
     return this.#write(await inSlices(steps));
+  }
+
+  /** Replaces the table by rows with other types. */
+  rewrite(rows: RecordBatch): Promise<void> {
+    const key = this.shape.metadata?.definition?.key;
+    if (key === undefined) return this.#write(rows);
+    return this.#apply([{ key: this.#key }], () =>
+      atomically(this.#snapshot.tx, [() => this.#table!.rewrite(rows, key)]),
+    );
+  }
+
+  get #isReferredTo(): boolean {
+    return (this.shape.metadata?.definition?.rules?.referrers.length ?? 0) > 0;
   }
 
   /** The key, or the store's key column if it is unique among these rows. */
@@ -195,21 +215,6 @@ export class TableWriter {
     await this.#snapshot.write(overwritten, write);
     this.#snapshot.written.add(this.#key);
   }
-}
-
-/** Replaces a table by rows with other columns. */
-export async function rewriteTable(
-  { tx, write, written }: ChangeSnapshot,
-  key: string,
-  rows: RecordBatch,
-  definition: TableDefinition | undefined,
-): Promise<void> {
-  const replace = (): void => {
-    if (definition === undefined) tx.write(key, rows);
-    else loadRows(tx, key, rows, { mode: "replace", definition });
-  };
-  await write([{ key }], () => atomically(tx, [replace]));
-  written.add(key);
 }
 
 function isDuplicate(error: unknown): boolean {

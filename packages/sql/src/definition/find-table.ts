@@ -1,8 +1,9 @@
 /** Finds the table and the columns that a definition names. */
 import type { MaybePromise } from "@khonsu/core";
 import { batchTableOf } from "@khonsu/core/tables";
-import { similarRef } from "../query/similar-ref.ts";
+import { keyInOtherCase, similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
+import { tableKeys } from "../tables/listing.ts";
 import { refOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
@@ -26,30 +27,34 @@ export async function findTable(
   parts: readonly string[],
   mayBeAbsent: boolean,
 ): Promise<FoundTable | undefined> {
-  const key = keyFor(parts);
-  const exact = await readShape(snapshot, { key });
-  if (exact !== undefined) return { key, ...exact };
-  try {
-    const ref = await similarRef(snapshot, { key });
-    return { key: ref.key!, ...(await readShape(snapshot, ref))! };
-  } catch (error) {
-    if (mayBeAbsent && error instanceof SqlError && error.code === "KHONSU_TABLE_ABSENT") return undefined;
-    throw error;
-  }
+  const named = keyFor(parts);
+  // A statement that cannot fail for an unknown table does not try the schema `public` (SQ-19).
+  if (mayBeAbsent) return findNamedTable(snapshot, named);
+  const exact = await readShape(snapshot, { key: named });
+  const key = exact === undefined ? (await similarRef(snapshot, { key: named })).key! : named;
+  return { key, ...(exact ?? (await readShape(snapshot, { key }))!) };
 }
 
-export function hasColumn({ columns }: TableShape, name: string): boolean {
-  return columns.some((column) => isSameName(column.name, name));
+/** The table with this key, maybe in another case. */
+export async function findNamedTable(snapshot: Snapshot, named: string): Promise<FoundTable | undefined> {
+  const exact = await readShape(snapshot, { key: named });
+  const key = exact === undefined ? await keyInOtherCase(snapshot, named, await tableKeys(snapshot)) : named;
+  return key === undefined ? undefined : { key, ...(exact ?? (await readShape(snapshot, { key }))!) };
 }
 
 /** The name that a column has in the store. */
 export function columnNamed({ columns, schemaOfRows, key }: FoundTable, name: string): string {
   const field = schemaOfRows.fields[columns.findIndex((column) => isSameName(column.name, name))];
   if (field !== undefined) return field.name;
-  throw new SqlError(
-    "KHONSU_SQL_INVALID",
-    `The table ${JSON.stringify(key)} has no column ${JSON.stringify(name)}`,
-  );
+  throw noColumn(key, name);
+}
+
+export function noColumn(key: string, name: string): SqlError {
+  return invalid(`The table ${JSON.stringify(key)} has no column ${JSON.stringify(name)}`);
+}
+
+export function invalid(message: string): SqlError {
+  return new SqlError("KHONSU_SQL_INVALID", message);
 }
 
 /** Makes a duplicate in a new key or unique index fail the statement, unless the commit is part of that. */

@@ -1,24 +1,30 @@
-/** Runs CREATE and DROP as writes of the transaction. */
+/** Runs the statements that define tables, as writes of the transaction. */
 import { concatBatches } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf } from "@khonsu/core/tables";
+import { emptyBatchOf, verifyReferences } from "@khonsu/core/tables";
 import { batchFromColumns } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { openQuery } from "../query/open-query.ts";
 import { planStatement } from "../query/plan.ts";
-import { SqlError } from "../sql-error.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
-import { withCatalog } from "../tables/listing.ts";
-import { nameOf } from "../tables/names.ts";
-import { needsKey, unsupported } from "../text/check-statement.ts";
+import { tableKeys, withCatalog } from "../tables/listing.ts";
+import { MAIN, nameOf } from "../tables/names.ts";
+import { keyNameOf } from "../tables/rule-text.ts";
+import { readShape } from "../tables/table-shape.ts";
+import { unsupported } from "../text/check-statement.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { Work } from "../work.ts";
-import { alterTable } from "./alter-table.ts";
-import { columnNamed, findTable, keyFor, present, verify } from "./find-table.ts";
-import { interpretColumns } from "./interpret-columns.ts";
-import type { CreateIndex, CreateTable, Definition } from "./parse-definition.ts";
+import { alterTable, apply, renameColumn, renameTable } from "./alter-table.ts";
+import type { Action, CreateTable, Definition, Dropping, Path } from "./definition.ts";
+import { dropReferrers } from "./edit-constraints.ts";
+import { type FoundTable, findTable, invalid, keyFor, present } from "./find-table.ts";
+import { runSequenceStatement } from "./run-sequence.ts";
+import { TableEdit } from "./table-edit.ts";
+import { writeEdit } from "./write-edit.ts";
+
+type Query = (text: string) => Promise<RecordBatch>;
 
 /** @returns the number of rows that the statement has stored */
 export async function runDefinition(
@@ -27,124 +33,153 @@ export async function runDefinition(
   definition: Definition,
   parameters: RecordBatch | undefined,
 ): Promise<number> {
-  const { snapshot } = context;
-  if (definition.kind === "create") return createTable(context, work, definition, parameters);
-  if (definition.kind === "createIndex") await createIndex(context, definition);
-  else if (definition.kind === "dropIndex") await dropIndex(context, definition.name, definition.ifExists);
-  else {
-    const table = await findTable(snapshot, definition.table, definition.ifExists);
-    if (table === undefined) return 0;
-    if (definition.kind === "drop") await snapshot.write([], () => snapshot.tx.delete(table.key));
-    else await alterTable(context, table, definition.change);
-    snapshot.written.add(table.key);
-  }
+  const query: Query = (text) => rowsOfQuery(context, work, text, parameters);
+  if (definition.kind === "create") return createTable(context, definition, query);
+  await runOther(context, definition, query);
   return 0;
 }
 
-async function createTable(
+async function runOther(
   context: ChangeContext,
-  work: Work,
-  statement: CreateTable,
-  parameters: RecordBatch | undefined,
-): Promise<number> {
+  definition: Exclude<Definition, CreateTable>,
+  query: Query,
+): Promise<void> {
+  const { snapshot } = context;
+  switch (definition.kind) {
+    case "none":
+      return;
+    case "verify":
+      return verifyReferences(snapshot.tx);
+    case "drop":
+      return dropTables(context, definition.tables, definition);
+    case "dropSchema":
+      return dropSchema(context, definition.name);
+    case "dropIndex": {
+      const { name, ifExists, cascades } = definition;
+      return alterIndex(context, name, ifExists, {
+        kind: "dropConstraint",
+        name: name.at(-1)!,
+        ifExists,
+        cascades,
+      });
+    }
+    case "renameIndex": {
+      const { name, ifExists, to } = definition;
+      return alterIndex(context, name, ifExists, { kind: "renameConstraint", name: name.at(-1)!, to });
+    }
+    case "alter":
+    case "renameColumn":
+    case "renameTable": {
+      const table = await findTable(snapshot, definition.table, definition.ifExists);
+      if (table === undefined) return;
+      if (definition.kind === "alter") return alterTable(context, table, definition.actions);
+      if (definition.kind === "renameTable") return renameTable(context, table, definition.to);
+      return renameColumn(context, table, definition.column, definition.to);
+    }
+    default:
+      return runSequenceStatement(context, definition, query);
+  }
+}
+
+async function createTable(context: ChangeContext, statement: CreateTable, query: Query): Promise<number> {
   const { tx, written, write } = context.snapshot;
   const old = await findTable(context.snapshot, statement.table, true);
   if (old !== undefined && statement.ifPresent === "keep") return 0;
   if (old !== undefined && statement.ifPresent === "fail") throw present(old.key);
   const key = old?.key ?? keyFor(statement.table);
-  const columns =
-    statement.columns === undefined ? undefined : await interpretColumns(context, statement.columns);
-  const rows =
-    columns === undefined
-      ? await rowsOfQuery(context, work, statement, parameters)
-      : emptyBatchOf(new Schema([...columns.fields]));
-  if (columns?.key === undefined && columns?.unique.length)
-    throw unsupported("UNIQUE in a table without a key", "Add a PRIMARY KEY.");
-  written.add(key);
-  const replace = (batch: RecordBatch) => {
-    if (old !== undefined) tx.delete(key);
-    tx.write(key, batch);
-  };
-  if (columns?.key === undefined) {
-    const metadata = new Map([[NO_KEY, "true"]]);
-    const batch = batchFromColumns(rows.schema.fields, rows.data.children, rows.numRows, metadata);
-    await write([{ key }], () => atomically(tx, [() => replace(batch)]));
-    return rows.numRows;
+  const dropOld = () => old && tx.delete(key);
+  if (statement.elements !== undefined) {
+    const edit = new TableEdit(context, key, undefined);
+    edit.otherWrites.set(key, dropOld);
+    await apply(edit, { kind: "add", ifNotExists: false, ...statement.elements });
+    await writeEdit(edit);
+    return 0;
   }
-  const indexes = columns.unique.map(
-    (on) => [`${nameOf(key).name}_${on.join("_")}_key`, { on, unique: true }] as const,
-  );
-  // (a_b) and (a, b) would get one name.
-  const named = indexes.map(([name, index], i) => [
-    indexes.findIndex(([each]) => each === name) < i ? name + i : name,
-    index,
-  ]);
-  const options = { key: columns.key, indexes: Object.fromEntries(named), reuseNames: true };
-  await write([{ key }], () => atomically(tx, [() => replace(rows), () => tx.defineTable(key, options)]));
-  return 0;
+  const { schema, data, numRows } = await query(statement.query!);
+  const { names = [] } = statement;
+  if (names.length > schema.fields.length)
+    throw invalid("The table has more column names than the query has columns");
+  const given = schema.fields.map((field, i) => field.clone({ name: names[i] ?? field.name }));
+  const fields = columnsOf(new Schema(given)).map(({ name }, i) => given[i]!.clone({ name, nullable: true }));
+  const rows = batchFromColumns(fields, data.children, numRows, new Map([[NO_KEY, "true"]]));
+  await write([{ key }], () => atomically(tx, [dropOld, () => tx.write(key, rows)]));
+  written.add(key);
+  return numRows;
 }
 
 async function rowsOfQuery(
   context: ChangeContext,
   work: Work,
-  { query, names = [] }: CreateTable,
+  query: string,
   parameters: RecordBatch | undefined,
 ): Promise<RecordBatch> {
   const { engine, snapshot, signal } = context;
-  const plan = () => planStatement(engine, snapshot, query!, signal);
+  const plan = () => planStatement(engine, snapshot, query, signal);
   const { result } = await openQuery(context, work, { snapshot, signal }, plan, () => parameters);
-  if (result === undefined)
-    throw new SqlError("KHONSU_SQL_INVALID", "Syntax error: expected a query after AS");
+  if (result === undefined) throw invalid("Syntax error: expected a query after AS");
   const batches: RecordBatch[] = [];
   for await (const batch of result) batches.push(batch);
-  if (names.length > result.schema.fields.length)
-    throw new SqlError("KHONSU_SQL_INVALID", "The table has more column names than the query has columns");
-  const rows = batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
-  const given = result.schema.fields.map((field, i) => field.clone({ name: names[i] ?? field.name }));
-  const fields = columnsOf(new Schema(given)).map(({ name }, i) => given[i]!.clone({ name, nullable: true }));
-  return batchFromColumns(fields, rows.data.children, rows.numRows);
+  return batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
 }
 
-async function createIndex({ snapshot }: ChangeContext, statement: CreateIndex): Promise<void> {
-  const table = await findTable(snapshot, statement.table, statement.ifExists === true);
-  if (table === undefined) return;
-  const { name, unique } = statement;
-  if (table.metadata?.definition?.indexes.some((index) => isSameName(index.name, name))) {
-    if (statement.ifNotExists) return;
-    throw new SqlError("KHONSU_SQL_INVALID", `The table already has an index ${JSON.stringify(name)}`);
+/** References among the dropped tables go with them, and those of other tables only with CASCADE. */
+async function dropTables(
+  context: ChangeContext,
+  names: readonly Path[],
+  { ifExists, cascades }: Dropping,
+): Promise<void> {
+  const { tx, write, written } = context.snapshot;
+  const tables = new Map<string, FoundTable>();
+  for (const name of names) {
+    const table = await findTable(context.snapshot, name, ifExists);
+    if (table !== undefined) tables.set(table.key, table);
   }
-  const key = table.constraints[0]?.on;
-  if (key === undefined) throw needsKey("CREATE INDEX");
-  const on = statement.on.map((column) => columnNamed(table, column));
-  const steps = [
-    () => snapshot.tx.defineTable(table.key, { key, indexes: { [name]: { on, unique } }, reuseNames: true }),
-    () => unique && verify(snapshot, table.key),
-  ];
-  await snapshot.write([], () => atomically(snapshot.tx, steps));
-  snapshot.written.add(table.key);
+  const steps: (() => unknown)[] = [];
+  for (const [key, table] of tables) {
+    const edit = new TableEdit(context, key, table);
+    await dropReferrers(edit, (_, referrer) => cascades || tables.has(referrer));
+    steps.push(...edit.otherWrites.values());
+  }
+  for (const key of tables.keys()) steps.push(() => tx.delete(key));
+  if (steps.length > 0) await write([], () => atomically(tx, steps));
+  for (const key of tables.keys()) written.add(key);
+}
+
+/** A schema exists as long as it has a table, so there is nothing to do for an empty one. */
+async function dropSchema({ snapshot }: ChangeContext, name: string): Promise<void> {
+  for (const key of await tableKeys(snapshot))
+    if (isSameName(nameOf(key).schema, name) && (await readShape(snapshot, { key })) !== undefined)
+      throw unsupported("DROP SCHEMA for a schema with tables", "Drop its tables.");
 }
 
 /** An index is named within its table, so `table.index` disambiguates a name that several tables use. */
-async function dropIndex(
-  { snapshot }: ChangeContext,
-  parts: readonly string[],
+async function alterIndex(
+  context: ChangeContext,
+  parts: Path,
   ifExists: boolean,
+  action: Action,
 ): Promise<void> {
+  const { snapshot } = context;
   const [name, owner] = [parts.at(-1)!, parts.slice(0, -1).join("/")];
-  const found = (await withCatalog(snapshot, listTables))
-    .filter(({ key }) => owner === "" || isSameName(key, owner) || isSameName(nameOf(key).schema, owner))
-    .flatMap(({ key, indexes }) =>
-      indexes.filter((index) => isSameName(index.name, name)).map((index) => ({ key, index })),
-    );
-  const [first] = found;
-  if (first === undefined && ifExists) return;
-  if (first === undefined)
-    throw new SqlError("KHONSU_SQL_INVALID", `There is no index ${JSON.stringify(name)}`);
-  if (found.length > 1)
-    throw new SqlError(
-      "KHONSU_SQL_INVALID",
-      `Several tables have an index ${JSON.stringify(name)}: write table.index`,
-    );
-  await snapshot.write([], () => snapshot.tx.alterTable(first.key, { dropIndexes: [first.index.name] }));
-  snapshot.written.add(first.key);
+  const keys = (await withCatalog(snapshot, listTables))
+    .filter(({ key, schema, indexes, rules }) => {
+      // The key can be renamed as an index, and the index of a reference belongs to the store.
+      const names = indexes.map(
+        (index) => index.name || (action.kind === "renameConstraint" ? keyNameOf(key, schema) : ""),
+      );
+      return (
+        names.some((each) => isSameName(each, name)) &&
+        !rules.references.some((each) => isSameName(each.name, name))
+      );
+    })
+    .map(({ key }) => key);
+  const within = (some: string) =>
+    keys.filter((key) => some === "" || isSameName(key, some) || isSameName(nameOf(key).schema, some));
+  const mayBeMain = !ifExists && isSameName(owner, "public") && within(owner).length === 0;
+  const [key, other] = within(mayBeMain ? MAIN : owner);
+  if (key === undefined && ifExists) return;
+  if (key === undefined) throw invalid(`There is no index ${JSON.stringify(name)}`);
+  if (other !== undefined)
+    throw invalid(`Several tables have an index ${JSON.stringify(name)}: write table.index`);
+  await alterTable(context, { key, ...(await readShape(snapshot, { key }))! }, [action]);
 }

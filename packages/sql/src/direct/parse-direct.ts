@@ -25,7 +25,7 @@ export type Assignments = ReadonlyMap<number, Expression>;
 
 export interface DirectStatement {
   readonly where: readonly Comparison[];
-  /** The rows of INSERT, or the one list of UPDATE. */
+  /** The rows of INSERT without their defaults, or the one list of UPDATE. */
   readonly assignments: readonly Assignments[];
   /** The columns of SELECT or RETURNING. */
   readonly output: readonly number[];
@@ -124,9 +124,9 @@ class Parser {
     if (replaces && positions.length < this.#columns.length) throw NOT_DIRECT;
     this.#expect("values");
     return this.#list(",", () => {
-      const values = this.#tuple(() => this.#constant());
+      const values = this.#tuple(() => (this.#take("default") ? undefined : this.#constant()));
       if (values.length !== positions.length) throw NOT_DIRECT;
-      return new Map(values.map((value, i) => [positions[i]!, value]));
+      return new Map(values.flatMap((value, i) => (value === undefined ? [] : [[positions[i]!, value]])));
     });
   }
 

@@ -16,6 +16,7 @@ import {
 import { holdsUuidBytes } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { batchFromTyped } from "../change/fitted.ts";
+import type { GeneratedValues } from "../change/generated-values.ts";
 import { aborted } from "../engine/engine.ts";
 import { resolveConstant } from "../parameters.ts";
 import type { Plan } from "../query/plan.ts";
@@ -61,6 +62,7 @@ interface Computed {
 /**
  * @param rows those that the key or an index has found; undefined for INSERT
  * @param parameters the statement runs once for each row
+ * @param generated for INSERT
  * @returns the result of a query, or what `Scratch.text` describes; undefined if the engine has to run it
  */
 export async function runDirect(
@@ -69,11 +71,14 @@ export async function runDirect(
   rows: RecordBatch | undefined,
   parameters: RecordBatch | undefined,
   signal?: AbortSignal,
+  generated?: GeneratedValues,
 ): Promise<RecordBatch | undefined> {
   const hasValues = (parameters?.numCols ?? 0) === plan.parameters.fields.length && parameters?.numRows !== 0;
   if (plan.direct === undefined || !hasValues) return undefined;
   try {
-    return await new Evaluation(plan, shape, rows, parameters).result(signal);
+    const evaluation = new Evaluation(plan, shape, rows, parameters);
+    if (generated !== undefined) await evaluation.drawDefaults(generated);
+    return await evaluation.result(signal);
   } catch (error) {
     if (error === NEEDS_ENGINE) return undefined;
     throw error;
@@ -91,6 +96,8 @@ class Evaluation {
   readonly #shape: TableShape;
   readonly #rows: RecordBatch | undefined;
   readonly #parameters: RecordBatch | undefined;
+  /** By the position of its column, a function that returns the next value of a default. */
+  readonly #defaults = new Map<number, () => Cell>();
   /** The current row of the parameters. */
   #run = 0;
   #steps = 0;
@@ -106,6 +113,17 @@ class Evaluation {
     this.#shape = shape;
     this.#rows = rows;
     this.#parameters = parameters;
+  }
+
+  async drawDefaults(generated: GeneratedValues): Promise<void> {
+    for (const [i, { rule }] of this.#shape.columns.entries()) {
+      if (rule === undefined) continue;
+      const omitting = this.#statement.assignments.filter((list) => !list.has(i)).length;
+      if (omitting === 0) continue;
+      const valueAt = await generated.scalars(i, omitting * (this.#parameters?.numRows ?? 1));
+      let next = 0;
+      this.#defaults.set(i, () => certain(valueAt(next++)));
+    }
   }
 
   async result(signal: AbortSignal | undefined): Promise<RecordBatch> {
@@ -188,7 +206,8 @@ class Evaluation {
     return lists.map((list) => {
       const all = this.#shape.columns.map(({ default: value, isText }, i): [number, Expression] => {
         if (isText) throw NEEDS_ENGINE;
-        return [i, list.get(i) ?? { literal: value === undefined ? null : { kind: "text", value } }];
+        const constant = (): Cell => (value === undefined ? null : { kind: "text", value });
+        return [i, list.get(i) ?? { literal: (this.#defaults.get(i) ?? constant)() }];
       });
       return this.#updated(none, new Map(all));
     });

@@ -70,8 +70,8 @@ export async function fetchByKey(
 function valuesOf(plan: Plan, shape: TableShape, parameters: RecordBatch | undefined, row: number): Values {
   return (name, kind) => {
     const position = positionsIn(shape.schemaOfRows, [name])[0]!;
-    const column = shape.columns[position]!;
-    if (column.isText) return undefined;
+    const column = shape.columns[position];
+    if (column === undefined || column.isText) return undefined;
     const field = shape.schemaOfRows.fields[position]!;
     const exactly = (constant: Constant) => {
       const scalar = resolveConstant(constant, plan.parameters, parameters, row);

@@ -1,11 +1,13 @@
 /** The plans of recent statements, so that a statement which is not prepared is planned only once. */
 import type { Engine } from "../engine/engine.ts";
-import { keyOf } from "../tables/names.ts";
+import { counterpartOf, keyOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
+import { readShape } from "../tables/table-shape.ts";
 import { withoutLiterals } from "../text/constants.ts";
 import { tokensOf } from "../text/tokens.ts";
 import { currentShape } from "./inputs.ts";
 import { type Plan, planStatement, withLiterals } from "./plan.ts";
+import type { PlannedTable } from "./planned-table.ts";
 
 const PLANS_MAX = 256;
 const TEXT_MAX = 10_000;
@@ -39,8 +41,9 @@ export class PlanCache {
     const name = plan.direct === undefined ? text : (form ?? text);
     this.#plans.delete(name);
     // A table name that matched only case-insensitively may resolve to another key next time.
-    const isStable =
-      plan.definition === undefined && plan.tables.every((table) => table.ref.key === keyOf(table));
+    const isExact = (table: PlannedTable) =>
+      table.ref.key !== undefined && [keyOf(table), counterpartOf(keyOf(table))].includes(table.ref.key);
+    const isStable = plan.definition === undefined && plan.tables.every(isExact);
     if (isStable && isShort) this.#plans.set(name, plan);
     if (this.#plans.size > PLANS_MAX) this.#plans.delete(this.#plans.keys().next().value!);
     return plan;
@@ -48,6 +51,10 @@ export class PlanCache {
 }
 
 async function holdsFor(snapshot: Snapshot, { tables }: Plan): Promise<boolean> {
-  for (const table of tables) if ((await currentShape(snapshot, table)) === undefined) return false;
+  for (const table of tables) {
+    const key = keyOf(table);
+    if (key !== table.ref.key && (await readShape(snapshot, { key })) !== undefined) return false;
+    if ((await currentShape(snapshot, table)) === undefined) return false;
+  }
   return true;
 }

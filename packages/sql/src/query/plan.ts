@@ -4,7 +4,8 @@
  */
 import { Schema } from "@khonsu/core/apache-arrow";
 import { scratchForm } from "../change/scratch-form.ts";
-import { type Definition, parseDefinition } from "../definition/parse-definition.ts";
+import type { Definition } from "../definition/definition.ts";
+import { parseDefinition } from "../definition/parse/parse-definition.ts";
 import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -14,10 +15,11 @@ import { SqlError } from "../sql-error.ts";
 import { definitionOf } from "../tables/columns.ts";
 import { INFORMATION, LIST, refOf } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
-import { constraintsOf, readShape } from "../tables/table-shape.ts";
+import { constraintsOf, readShape, visibleConstraints } from "../tables/table-shape.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
-import { checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
+import { checkSize, checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
 import { type Condition, conditionsOf } from "../text/conditions.ts";
+import { inEngineSpelling } from "../text/postgres-spelling.ts";
 import { quotedName } from "../text/quote.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
 import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
@@ -71,10 +73,12 @@ export async function planStatement(
   if (isShowTables(tokens)) return planStatement(engine, snapshot, SHOW_TABLES, signal);
   if (tokens.some((_, i) => isInformationSchema(tokens, i)))
     return planStatement(engine, snapshot, withOwnCatalog(text, tokens), signal);
-  checkStatement(tokens);
+  const respelled = inEngineSpelling(text, tokens);
+  if (respelled !== undefined) return planStatement(engine, snapshot, respelled, signal);
+  checkSize(tokens);
   const definition = parseDefinition(text, tokens);
   if (definition !== undefined) {
-    const query = definition.kind === "create" ? definition.query : undefined;
+    const query = "query" in definition ? definition.query : undefined;
     const inner = query === undefined ? undefined : await planStatement(engine, snapshot, query, signal);
     const [schema, parameters] = [new Schema([]), inner?.parameters ?? new Schema([])];
     return {
@@ -91,6 +95,7 @@ export async function planStatement(
       definition,
     };
   }
+  checkStatement(tokens);
   const target = changeTarget(text, tokens);
   const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
   const found: Found[] = [];
@@ -124,7 +129,7 @@ export async function planStatement(
       );
       const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
       const listed =
-        target?.namingQuery === undefined
+        target?.namingQuery === undefined || target.kind !== "upsert"
           ? target?.listed
           : (await planStatement(engine, snapshot, target.namingQuery, signal)).schema.names.map(String);
       const own = targetTable && { ...target!, listed, table: targetTable, isReadAgain };
@@ -154,7 +159,7 @@ export async function planStatement(
       );
     }
     const table = await findTable(snapshot, parts);
-    if (target?.resolves && isSame(table, nameIn(target.parts)) && table.constraints.length === 0)
+    if (target?.resolves && isSame(table, nameIn(target.parts)) && visibleConstraints(table).length === 0)
       throw new SqlError("KHONSU_SQL_INVALID", needsKey("ON CONFLICT or OR IGNORE").message);
     found.push(table);
     if (found.length === TABLES_BEFORE_GUESS) await addNamedTables(snapshot, tokens, found);

@@ -1,27 +1,27 @@
-/** Finds a table whose name is written in another case, or else suggests the most similar names. */
+/** Finds a table whose name is written in another case, or with or without the schema `public`. */
 import { editDistance } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
-import { nameOf, type TableRef } from "../tables/names.ts";
+import { counterpartOf, type TableRef } from "../tables/names.ts";
+import { tableText } from "../tables/rule-text.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape } from "../tables/table-shape.ts";
-import { quotedName } from "../text/quote.ts";
 
 const SUGGESTIONS_MAX = 3;
 
-/** @throws SqlError `KHONSU_TABLE_ABSENT` unless one key, and only one, differs only in case */
+/** @throws SqlError `KHONSU_TABLE_ABSENT`, which suggests the most similar names */
 export async function similarRef(snapshot: Snapshot, { key, prefix }: TableRef): Promise<TableRef> {
   if (prefix !== undefined)
     throw new SqlError("KHONSU_TABLE_ABSENT", `No key begins with ${JSON.stringify(prefix)}`);
   const keys = await tableKeys(snapshot);
-  const same = await keyInOtherCase(snapshot, key, keys);
+  const same = (await keyInOtherCase(snapshot, key, keys)) ?? (await keyInPublic(snapshot, key, keys));
   if (same !== undefined) return { key: same };
   const near = nearest(
     key,
     keys.filter((each) => each !== key),
-  ).map(nameText);
+  ).map(tableText);
   const hint = near.length === 0 ? "" : `; there is ${near.join(", ")}`;
-  throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${nameText(key)}${hint}`);
+  throw new SqlError("KHONSU_TABLE_ABSENT", `There is no table ${tableText(key)}${hint}`);
 }
 
 /** The one of `keys` that a name means; undefined if there is none, or more than one. */
@@ -36,16 +36,21 @@ export async function keyInOtherCase(
   return present.length === 1 ? present[0] : undefined;
 }
 
+/** The table that a name means which would otherwise fail as unknown (SQ-19). */
+export async function keyInPublic(
+  snapshot: Snapshot,
+  key: string,
+  keys: readonly string[],
+): Promise<string | undefined> {
+  const other = counterpartOf(key);
+  if (other === undefined || (await readShape(snapshot, { key: other })) !== undefined) return other;
+  return keyInOtherCase(snapshot, other, keys);
+}
+
 /** Whether a statement that names the first key can mean the second. */
 export function canMean(named: string, key: string): boolean {
   // Without quotation marks the key prices.csv looks like a schema and a table.
   return [named, named.replaceAll("/", ".")].some((each) => each.toLowerCase() === key.toLowerCase());
-}
-
-function nameText(key: string): string {
-  const { schema, name } = nameOf(key);
-  const parts = schema === "main" ? [name] : [schema, name];
-  return parts.map((part) => (/^[a-z_][a-z0-9_]*$/.test(part) ? part : quotedName(part))).join(".");
 }
 
 function nearest(wanted: string, keys: readonly string[]): readonly string[] {

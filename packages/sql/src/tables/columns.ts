@@ -1,10 +1,10 @@
 /** The columns of a table as statements name them. */
+import type { ColumnDefault } from "@khonsu/core";
 import { DataType, type Schema, TimeUnit } from "@khonsu/core/apache-arrow";
+import { SQL_DEFAULT } from "@khonsu/core/tables";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
-
-/** Field metadata with the default of a column. It is a value as text, and never an expression. */
-export const DEFAULT = "khonsu:default";
+import { visibleFields } from "./hidden-key.ts";
 
 export interface Column {
   readonly name: string;
@@ -15,12 +15,16 @@ export interface Column {
   /** The stored unit of a time, a duration or a zoned timestamp, which its SQL type does not show. */
   readonly unit: TimeUnit | undefined;
   readonly default?: string | undefined;
+  /** A default in the table's definition, and the engine's expression for it. @internal */
+  readonly rule?:
+    | { readonly kind: ColumnDefault["kind"]; readonly expression: string | undefined }
+    | undefined;
 }
 
 /** Names in SQL are case-insensitive, so the second of two names that differ only in case gets a number. */
 export function columnsOf(schema: Schema): readonly Column[] {
   const taken = new Set<string>();
-  return schema.fields.map((field) => {
+  return visibleFields(schema).map((field) => {
     // The engine allows no empty names, and its strings end at NUL.
     const own = field.name.replaceAll("\0", "\ufffd") || "_";
     let name = own;
@@ -34,7 +38,7 @@ export function columnsOf(schema: Schema): readonly Column[] {
       isText: type === undefined,
       unit: unitOf(field.type),
     };
-    const value = field.metadata.get(DEFAULT);
+    const value = field.metadata.get(SQL_DEFAULT);
     return value === undefined || value.includes("\0") ? column : { ...column, default: value };
   });
 }
@@ -64,7 +68,8 @@ export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean
   return sameSqlColumns(a, b) && a.every(({ unit }, i) => unit === b[i]!.unit);
 }
 
-export function definitionOf({ name, type, isNullable, default: value }: Column): string {
-  const fallback = value === undefined ? "" : ` DEFAULT CAST(${quotedText(value)} AS ${type})`;
+export function definitionOf({ name, type, isNullable, default: value, rule }: Column): string {
+  const expression = rule === undefined && value !== undefined ? quotedText(value) : rule?.expression;
+  const fallback = expression === undefined ? "" : ` DEFAULT CAST(${expression} AS ${type})`;
   return `${quotedName(name)} ${type}${fallback}${isNullable ? "" : " NOT NULL"}`;
 }

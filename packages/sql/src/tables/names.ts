@@ -54,6 +54,11 @@ export function nameOf(key: string): TableName {
   return schema === "" || name === "" || schema === MAIN ? { schema: MAIN, name: key } : { schema, name };
 }
 
+/** `public/t` for `t`, and the reverse. A name that is no table's may mean this key (SQ-19). */
+export function counterpartOf(key: string): string | undefined {
+  return key.includes("/") ? /^public\/([^/]+)$/i.exec(key)?.[1] : `public/${key}`;
+}
+
 export function keyOf({
   schema = MAIN,
   name,

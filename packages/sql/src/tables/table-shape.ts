@@ -11,8 +11,10 @@ import {
 } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import { quotedName } from "../text/quote.ts";
-import { catalogSchema } from "./catalog.ts";
 import { type Column, columnsOf } from "./columns.ts";
+import { engineDefault } from "./engine-default.ts";
+import { visibleIndexes } from "./hidden-key.ts";
+import { catalogSchema } from "./information-schema.ts";
 import type { TableRef } from "./names.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { readValue } from "./table-value.ts";
@@ -64,9 +66,20 @@ function shapeOf(metadata: TableMetadata): TableShape {
   const { definition, keyColumn } = metadata;
   const key = keyColumn === undefined || isInferredKey(keyColumn) ? [] : [keyIndexOf(keyColumn)];
   const constraints = [...key, ...(definition?.indexes.filter(({ unique }) => unique) ?? [])];
-  const columns = columnsOf(schema).map((column, i) =>
-    definition?.key.includes(schema.fields[i]!.name) ? { ...column, isNullable: false } : column,
-  );
+  const columns = columnsOf(schema).map((column, i) => {
+    const field = schema.fields[i]!;
+    const rule = definition?.rules?.defaults.find((each) => each.column === field.name);
+    return {
+      ...column,
+      ...(definition?.key.includes(field.name) && { isNullable: false }),
+      ...(rule && {
+        rule: {
+          kind: rule.kind,
+          expression: rule.kind === "sequence" ? undefined : engineDefault(rule, field),
+        },
+      }),
+    };
+  });
   return { schemaOfRows: schema, columns, metadata, constraints };
 }
 
@@ -81,9 +94,15 @@ export function positionsIn({ fields }: Schema, names: readonly string[]): reado
   return names.map((name) => fields.findIndex((field) => field.name === name));
 }
 
-/** The constraints as parts of CREATE TABLE. */
-export function constraintsOf({ schemaOfRows, columns, constraints }: TableShape): readonly string[] {
-  return constraints.map(({ name, on }) => {
+/** The constraints that statements see, which a hidden key is not. */
+export function visibleConstraints({ schemaOfRows, constraints }: TableShape): readonly IndexDefinition[] {
+  return visibleIndexes(schemaOfRows, constraints);
+}
+
+/** These constraints as parts of CREATE TABLE. */
+export function constraintsOf(shape: TableShape): readonly string[] {
+  const { schemaOfRows, columns } = shape;
+  return visibleConstraints(shape).map(({ name, on }) => {
     const names = positionsIn(schemaOfRows, on).map((i) => quotedName(columns[i]!.name));
     return `${name === "" ? "PRIMARY KEY" : "UNIQUE"} (${names.join(", ")})`;
   });

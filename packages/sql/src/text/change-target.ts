@@ -20,9 +20,9 @@ export interface ChangeTarget {
   readonly returning: string | undefined;
   /** Whether it has ON CONFLICT or OR IGNORE. */
   readonly resolves: boolean;
-  /** The columns that INSERT OR REPLACE lists; undefined if it has no list. */
+  /** The columns that INSERT lists; undefined if it has no list. */
   readonly listed?: readonly string[] | undefined;
-  /** For INSERT OR REPLACE … BY NAME: a query whose column names take the place of the list. */
+  /** For INSERT … BY NAME: a query whose column names take the place of the list. */
   readonly namingQuery?: string | undefined;
 }
 
@@ -59,7 +59,7 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
     returning: clause && text.slice(clause.end, own.at(-1)!.end),
     resolves: kind === "insert" && (conflict >= 0 || (isResolved && !isUpsert)),
-    ...(isUpsert && listedColumns(text, tokens.slice(0, tokens.indexOf(before) + 1), start - 1, at)),
+    ...(kind === "insert" && listedColumns(text, tokens.slice(0, tokens.indexOf(before) + 1), start - 1, at)),
   };
 }
 

@@ -8,7 +8,7 @@ export function isShowTables(tokens: readonly Token[]): boolean {
   return words.length === 2 && isWord(words[0], "show") && isWord(words[1], "tables");
 }
 
-const FILES = "Use khonsu put and khonsu get to read and write files.";
+const FILES = "Use khonsu put and khonsu get to read and write files, and pg_dump --inserts for a dump.";
 const PREPARED = "Prepare statements through the client.";
 const SETTINGS = "Statements cannot change settings, or reach other databases or extensions.";
 const NOT_NEEDED = "The store maintains its tables automatically.";
@@ -21,7 +21,7 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ...each("attach detach use set reset pragma install load force update_extensions", SETTINGS),
   ...each("analyze checkpoint reindex vacuum", NOT_NEEDED),
   ["call", "Use SELECT * FROM the function."],
-  ["comment", "Tables and columns have no comments."],
+  ...each("grant revoke", "Tokens decide who may read and write. Dump with --no-privileges."),
   ["merge", "Use INSERT … ON CONFLICT."],
 ]);
 
@@ -45,13 +45,28 @@ export function checkText(text: string): void {
     );
 }
 
-/** @throws SqlError `KHONSU_SQL_UNSUPPORTED`, `KHONSU_SQL_TOO_LARGE` */
-export function checkStatement(tokens: readonly Token[]): void {
+/** @throws SqlError `KHONSU_SQL_TOO_LARGE` */
+export function checkSize(tokens: readonly Token[]): void {
   const parts = tokens.filter((token) => isWord(token, "select", "join", "values", "from")).length;
   if (parts > PARTS_MAX)
     throw new SqlError(
       "KHONSU_SQL_TOO_LARGE",
       `A statement has at most ${PARTS_MAX} of SELECT, FROM and JOIN`,
+    );
+}
+
+/** @throws SqlError `KHONSU_SQL_UNSUPPORTED` */
+export function checkStatement(tokens: readonly Token[]): void {
+  if (isSymbol(tokens[0], "\\"))
+    throw unsupported(`The command \\${tokens[1]?.text ?? ""} of psql`, "Remove the line.", tokens[0]!.start);
+  const drawing = tokens.find(
+    (token, i) => isWord(token, "nextval", "currval", "setval", "lastval") && isSymbol(tokens[i + 1], "("),
+  );
+  if (drawing !== undefined)
+    throw unsupported(
+      `${drawing.text}() in a query or a change`,
+      "Use DEFAULT, with RETURNING.",
+      drawing.start,
     );
   const first = tokens[explainedIndex(tokens)];
   const word = first?.kind === "word" ? first.text.toLowerCase() : "";

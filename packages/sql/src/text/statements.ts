@@ -13,6 +13,14 @@ export function splitStatements(text: string): Statements {
   let from = 0;
   let isEmpty = true;
   for (const token of tokensOf(text)) {
+    if (token.start < from) continue;
+    // A command of psql, such as \restrict in a dump, ends with its line.
+    const lineEnd = isEmpty && isSymbol(token, "\\") ? text.indexOf("\n", token.start) : -1;
+    if (lineEnd >= 0) {
+      complete.push(text.slice(token.start, lineEnd).trim());
+      from = lineEnd;
+      continue;
+    }
     if (!isSymbol(token, ";")) {
       isEmpty = false;
       continue;

@@ -46,7 +46,7 @@ export function tokensOf(sql: string): readonly Token[] {
 }
 
 function tokenAt(sql: string, start: number, char: string): Token {
-  if (char === '"') return quoted(sql, start, "name");
+  if (char === '"' || char === "`") return quoted(sql, start, "name");
   if (char === "'") return quoted(sql, start, "string");
   if ((char === "e" || char === "E") && sql[start + 1] === "'") return escaped(sql, start);
   if (char === "$") return dollar(sql, start);

@@ -4,9 +4,10 @@ import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khons
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import { holdsText } from "@khonsu/core/internal";
+import { batchTableOf } from "@khonsu/core/tables";
 import type { RowsInput } from "@khonsu/files";
 import { printable, tableText } from "@khonsu/files/table";
-import { type Plain, rowsOf, toJson, withCheckedText } from "@khonsu/files/values";
+import { type Plain, rowsOf, toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/values";
 import colors from "picocolors";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
@@ -204,5 +205,7 @@ async function rowsFor(
   isPartial: boolean,
 ): Promise<RecordBatch> {
   const there = await tx.read(key);
-  return there === undefined ? rows : input(there.schema, isPartial);
+  if (there === undefined) return rows;
+  const metadata = await batchTableOf(tx, key)?.metadata();
+  return input(withDefaultsOf(there.schema, metadata?.definition), isPartial);
 }

@@ -2,6 +2,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { transferOf } from "@khonsu/core/tables";
+import { withDefaultsOf } from "@khonsu/files/values";
 
 /**
  * The columns of the table, if the write keeps them.
@@ -15,5 +16,5 @@ export async function storedColumns(
   adds: boolean,
 ): Promise<Schema | undefined> {
   const [table] = await transferOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY });
-  return table?.schema;
+  return table && withDefaultsOf(table.schema, table.definition);
 }

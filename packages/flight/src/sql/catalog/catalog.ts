@@ -46,6 +46,11 @@ const FOREIGN_KEYS = schemaOf(
   required("delete_rule", new Uint8()),
 );
 const TABLE = "TABLE";
+/** Flight SQL's numbers for CASCADE, SET NULL and NO ACTION. */
+const RULES = { cascade: 0, "set null": 2, restrict: 3 };
+
+type TableName = Pick<SqlTable, "schema" | "name">;
+type WantedTable = Pick<pb.CommandGetPrimaryKeys, "catalog" | "dbSchema" | "table">;
 
 interface CatalogResult<C> {
   readonly schema: Schema | ((command: C) => Schema);
@@ -58,7 +63,6 @@ export class Catalog {
 
   constructor(product: Product, sessions: SqlSessions) {
     this.#sessions = sessions;
-    const noForeignKeys = { schema: FOREIGN_KEYS, rows: () => rowsFrom(FOREIGN_KEYS, []) };
     const responses = {
       CommandGetSqlInfo: {
         schema: INFO_SCHEMA,
@@ -82,9 +86,25 @@ export class Catalog {
         schema: PRIMARY_KEYS,
         rows: (command: pb.CommandGetPrimaryKeys, call: FlightCall) => this.#primaryKeys(command, call),
       },
-      CommandGetExportedKeys: noForeignKeys,
-      CommandGetImportedKeys: noForeignKeys,
-      CommandGetCrossReference: noForeignKeys,
+      CommandGetExportedKeys: {
+        schema: FOREIGN_KEYS,
+        rows: (parent: pb.CommandGetExportedKeys, call: FlightCall) =>
+          this.#foreignKeys(parent, undefined, call),
+      },
+      CommandGetImportedKeys: {
+        schema: FOREIGN_KEYS,
+        rows: (child: pb.CommandGetImportedKeys, call: FlightCall) =>
+          this.#foreignKeys(undefined, child, call),
+      },
+      CommandGetCrossReference: {
+        schema: FOREIGN_KEYS,
+        rows: (command: pb.CommandGetCrossReference, call: FlightCall) =>
+          this.#foreignKeys(
+            { catalog: command.pkCatalog, dbSchema: command.pkDbSchema, table: command.pkTable },
+            { catalog: command.fkCatalog, dbSchema: command.fkDbSchema, table: command.fkTable },
+            call,
+          ),
+      },
     };
     this.#responses = responses as unknown as { readonly [type: string]: CatalogResult<never> };
   }
@@ -119,8 +139,8 @@ export class Catalog {
 
   async #tables(command: pb.CommandGetTables, call: FlightCall): Promise<Rows> {
     const { includeSchema, tableTypes } = command;
-    const isWanted = tableTypes.length === 0 || tableTypes.includes(TABLE);
-    const tables = isWanted ? await this.#find(command, includeSchema, call) : [];
+    const hasType = tableTypes.length === 0 || tableTypes.includes(TABLE);
+    const tables = hasType ? await this.#find(command, includeSchema, call) : [];
     const rows = tables.map(({ columns, name, schema }) => [
       null,
       schema,
@@ -131,17 +151,34 @@ export class Catalog {
     return rowsFrom(this.schemaOf(command), rows);
   }
 
-  async #primaryKeys(
-    { catalog, dbSchema, table }: pb.CommandGetPrimaryKeys,
-    call: FlightCall,
-  ): Promise<Rows> {
-    const tables = await this.#find({ catalog }, false, call);
-    const rows = tables
-      .filter(({ name, schema }) => name === table && (!dbSchema || schema === dbSchema))
-      .flatMap(({ name, primaryKey, schema }) =>
-        primaryKey.map((column, i) => [null, schema, name, column, i + 1, null]),
+  async #primaryKeys(wanted: WantedTable, call: FlightCall): Promise<Rows> {
+    const rows = (await this.#find({}, false, call))
+      .filter((table) => isWanted(table, wanted))
+      .flatMap(({ name, primaryKey, schema, keyName }) =>
+        primaryKey.map((column, i) => [null, schema, name, column, i + 1, keyName]),
       );
     return rowsFrom(PRIMARY_KEYS, rows);
+  }
+
+  /** The rows are ordered by the side that is not given, then by the reference's name and by position. */
+  async #foreignKeys(
+    parents: WantedTable | undefined,
+    children: WantedTable | undefined,
+    call: FlightCall,
+  ): Promise<Rows> {
+    const found = (await this.#find({}, false, call))
+      .filter((table) => isWanted(table, children))
+      .flatMap((table) => (table.foreignKeys ?? []).map((key) => ({ table, ...key })))
+      .filter(({ parent }) => isWanted(parent, parents))
+      .sort((a, b) => byName(a.parent, b.parent) || byName(a.table, b.table) || order(a.name, b.name));
+    const rows = found.flatMap(({ table, name, columns, parent, onUpdate, onDelete }) =>
+      columns.map((column, i) => [
+        ...[null, parent.schema, parent.name, parent.columns[i]],
+        ...[null, table.schema, table.name, column],
+        ...[i + 1, name, parent.keyName, RULES[onUpdate], RULES[onDelete]],
+      ]),
+    );
+    return rowsFrom(FOREIGN_KEYS, rows);
   }
 
   /** The tables that match the patterns, ordered by schema and name. */
@@ -160,10 +197,18 @@ export class Catalog {
     const isTable = matcher(wish.tableNameFilterPattern);
     const session = await this.#sessions.for(call);
     const tables = await session.tables({ columns, signal: call.signal });
-    return tables
-      .filter(({ name, schema }) => isSchema(schema) && isTable(name))
-      .sort((a, b) => order(a.schema, b.schema) || order(a.name, b.name));
+    return tables.filter(({ name, schema }) => isSchema(schema) && isTable(name)).sort(byName);
   }
+}
+
+/** @param wanted undefined for any table */
+function isWanted({ schema, name }: TableName, wanted: WantedTable | undefined): boolean {
+  if (wanted === undefined) return true;
+  return !wanted.catalog && name === wanted.table && (!wanted.dbSchema || schema === wanted.dbSchema);
+}
+
+function byName(a: TableName, b: TableName): number {
+  return order(a.schema, b.schema) || order(a.name, b.name);
 }
 
 function order(a: string, b: string): number {

@@ -114,7 +114,7 @@ const INFOS: Readonly<
   SQL_SUPPORTS_NON_NULLABLE_COLUMNS: yes,
   SQL_SUPPORTED_GRAMMAR: set(0, 1),
   SQL_ANSI92_SUPPORTED_LEVEL: set(0),
-  SQL_SUPPORTS_INTEGRITY_ENHANCEMENT_FACILITY: no,
+  SQL_SUPPORTS_INTEGRITY_ENHANCEMENT_FACILITY: yes,
   // JDBC reads this as a set of levels: limited and full outer joins.
   SQL_OUTER_JOINS_SUPPORT_LEVEL: set(1, 2),
   SQL_SCHEMA_TERM: { text: "schema" },

@@ -1,0 +1,107 @@
+/** The values that one statement draws from the defaults of its table (SQ-18). */
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { type BatchTable, batchOfColumns } from "@khonsu/core/tables";
+import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
+import { hasHiddenKey, hiddenKeys, visibleFields } from "../tables/hidden-key.ts";
+import type { TableShape } from "../tables/table-shape.ts";
+import { isWord, tokensOf } from "../text/tokens.ts";
+import type { Scalar } from "../values/scalar.ts";
+import { scalarAt } from "../values/scalar-column.ts";
+import { fittedFrom } from "./fitted.ts";
+
+/** Consecutive values of a sequence. */
+interface Range {
+  readonly first: number;
+  readonly count: number;
+}
+
+export class GeneratedValues {
+  readonly #table: BatchTable | undefined;
+  readonly #shape: TableShape;
+  /** By the positions of their columns. A statement that runs again uses the same values. */
+  readonly #ranges = new Map<number, Range>();
+
+  constructor(table: BatchTable | undefined, shape: TableShape) {
+    this.#table = table;
+    this.#shape = shape;
+  }
+
+  /** Values for a statement that runs without the engine. Undefined stands for one that only it handles. */
+  async scalars(column: number, count: number): Promise<(row: number) => Scalar | null | undefined> {
+    if (this.#shape.columns[column]!.rule!.kind !== "sequence") {
+      const data = await this.#table!.generate(this.#nameOf(column), count);
+      return (row) => scalarAt(data, row);
+    }
+    await this.reserve(column, count);
+    const { first } = this.#ranges.get(column)!;
+    return (row) => ({ kind: "integer", value: BigInt(first + row) });
+  }
+
+  /** The first value of each sequence that the statement may use, by the position of its column. */
+  async starts({
+    kind,
+    text,
+    listed,
+    namingQuery,
+    assigned,
+  }: PlannedTarget): Promise<ReadonlyMap<number, number>> {
+    const { columns } = this.#shape;
+    const starts = new Map<number, number>();
+    for (const [i, { rule }] of columns.entries()) {
+      if (rule?.kind !== "sequence") continue;
+      const isOmitted =
+        listed === undefined ? namingQuery !== undefined : !positionsOf(columns, listed).includes(i);
+      const isWritten = kind === "insert" || kind === "upsert" || positionsOf(columns, assigned).includes(i);
+      if (!isOmitted && !(isWritten && tokensOf(text).some((token) => isWord(token, "default")))) continue;
+      await this.reserve(i, 1);
+      starts.set(i, this.#ranges.get(i)!.first);
+    }
+    return starts;
+  }
+
+  /**
+   * Makes the range of a column at least this long.
+   *
+   * @returns whether it starts where it did. Otherwise another writer has drawn the values that follow it.
+   */
+  async reserve(column: number, count: number): Promise<boolean> {
+    const old = this.#ranges.get(column);
+    if (old !== undefined && old.count >= count) return true;
+    const draw = (some: number) => this.#table!.nextValues(this.#nameOf(column), some);
+    const isExtended = old !== undefined && (await draw(count - old.count)) === old.first + old.count;
+    this.#ranges.set(column, { first: isExtended ? old.first : await draw(count), count });
+    return isExtended;
+  }
+
+  #nameOf(column: number): string {
+    return this.#shape.schemaOfRows.fields[column]!.name;
+  }
+}
+
+/** The first columns of a result as new rows of a table, with a hidden key if it has one. */
+export function newRows(result: RecordBatch, schema: Schema): RecordBatch {
+  if (!hasHiddenKey(schema)) return fittedFrom(result, 0, schema);
+  const visible = fittedFrom(result, 0, new Schema([...visibleFields(schema)]));
+  const hidden = schema.fields.at(-1)!;
+  return batchOfColumns(new Schema([...visible.schema.fields, hidden], schema.metadata), [
+    ...visible.data.children,
+    hiddenKeys(result.numRows),
+  ]);
+}
+
+/** Rows with the columns of a table. Those that they lack must have defaults. */
+export async function withDefaults(
+  table: BatchTable | undefined,
+  schema: Schema,
+  rows: RecordBatch,
+): Promise<RecordBatch> {
+  if (rows.numCols === schema.fields.length) return rows;
+  const [fields, children] = [[...rows.schema.fields], [...rows.data.children]];
+  for (const [i, field] of schema.fields.entries()) {
+    if (fields[i]?.name === field.name) continue;
+    const data = await table!.generate(field.name, rows.numRows);
+    fields.splice(i, 0, field.clone({ type: data.type }));
+    children.splice(i, 0, data);
+  }
+  return batchOfColumns(new Schema(fields, schema.metadata), children);
+}

@@ -1,0 +1,97 @@
+/** Has the engine interpret the types and expressions of a definition. */
+import { concatBatches } from "@khonsu/core";
+import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { emptyBatchOf } from "@khonsu/core/tables";
+import { fittedFrom } from "../change/fitted.ts";
+import type { ChangeContext } from "../change/run-change.ts";
+import { type Inputs, openInputs, valueOfRows } from "../query/inputs.ts";
+import { pathOf } from "../query/planned-table.ts";
+import { runQuery } from "../query/run-query.ts";
+import { SqlError } from "../sql-error.ts";
+import { columnsOf } from "../tables/columns.ts";
+import { MAIN, nameOf } from "../tables/names.ts";
+import { isName } from "../text/clauses.ts";
+import { quotedName, quotedText } from "../text/quote.ts";
+import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
+import { sqlTypeOf } from "../values/sql-type.ts";
+import type { ColumnDefinition } from "./definition.ts";
+
+const NO_INPUTS: Inputs = { setup: "", release: () => {} };
+
+/** The fields for columns, without their defaults. Names are quoted: DuckDB reserves more than PostgreSQL. */
+export async function fieldsOf(
+  context: ChangeContext,
+  columns: readonly Pick<ColumnDefinition, "name" | "type" | "isRequired">[],
+): Promise<readonly Field[]> {
+  const definition = `CREATE TABLE definition (${columns.map(({ name, type }) => `${quotedName(name)} ${type}`).join(", ")})`;
+  const { schema } = await resultOf(context, "FROM definition", { ...NO_INPUTS, definition });
+  return schema.fields.map((field, i) => field.clone({ nullable: !columns[i]!.isRequired }));
+}
+
+/** The value of an expression without columns. */
+export async function evaluate(context: ChangeContext, expression: string): Promise<unknown> {
+  return (await resultOf(context, `SELECT ${expression}`, NO_INPUTS)).getChildAt(0)!.get(0);
+}
+
+/** A column that has the value of an expression for each row of a table. */
+export async function columnOf(
+  context: ChangeContext,
+  expression: string,
+  field: Field,
+  table: { readonly key: string; readonly rows: RecordBatch },
+): Promise<Data> {
+  const { rows, key } = table;
+  const columns = columnsOf(rows.schema);
+  const names = new Set(tokensOf(expression).map(({ text }) => text.toLowerCase()));
+  const needed = columns.flatMap(({ name }, i) => (names.has(name.toLowerCase()) ? [i] : []));
+  const shape = { schemaOfRows: rows.schema, columns, metadata: undefined, constraints: [] };
+  const planned = { ...shape, schema: MAIN, name: nameOf(key).name, ref: { key }, needed, isRead: true };
+  const [inputs, source] =
+    needed.length === 0
+      ? [NO_INPUTS, `range(${rows.numRows})`]
+      : [
+          (await openInputs(context.cache, context.snapshot, [planned], false, valueOfRows(rows)))!,
+          pathOf(planned),
+        ];
+  const query = `SELECT CAST((${expression}) AS ${sqlTypeOf(field)}) FROM ${source}`;
+  const result = await resultOf(context, query, inputs);
+  if (result.numRows !== rows.numRows)
+    throw new SqlError("KHONSU_SQL_INVALID", `${expression} does not give one value for each row`);
+  return fittedFrom(result, 0, new Schema([field.clone({ nullable: true })])).data.children[0]!;
+}
+
+/** Whether the expression has the same value for every row, so that the value can be stored in its place. */
+export async function isConstant(context: ChangeContext, expression: string): Promise<boolean> {
+  const tokens = tokensOf(expression);
+  const names = [...tokens.entries()].filter(([, token]) => isName(token));
+  if (names.some(([, { text }]) => /^(current_|localtime|session_user$|user$)/i.test(text))) return false;
+  if (tokens.some((token) => isWord(token, "select"))) return false;
+  const isType = (at: number) => isWord(tokens[at - 1], "as") || isSymbol(tokens[at - 1], ":");
+  const calls = names
+    .filter(([at, token]) => isSymbol(tokens[at + 1], "(") && !isType(at) && !isWord(token, "cast"))
+    .map(([, { text }]) => quotedText(text.toLowerCase()));
+  if (calls.length === 0) return true;
+  // Some overloads of a pure function count as less stable since they use the time zone, which is fixed here.
+  // With one argument, age reads the clock.
+  const query = `count(*) = 0 FROM (
+    SELECT function_name FROM duckdb_functions() WHERE function_name IN (${calls.join()}) GROUP BY ALL
+    HAVING function_name = 'age' OR count(*) FILTER (stability = 'CONSISTENT') = 0)`;
+  return (await evaluate(context, query)) as boolean;
+}
+
+async function resultOf(
+  { engine, signal }: ChangeContext,
+  query: string,
+  inputs: Inputs,
+): Promise<RecordBatch> {
+  try {
+    const result = await runQuery(engine, query, inputs, undefined, signal);
+    const batches: RecordBatch[] = [];
+    for await (const batch of result) batches.push(batch);
+    return batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.position === undefined) throw error;
+    // The position is one in this query, which the user has not written.
+    throw new SqlError(error.code, error.message, { cause: error.cause });
+  }
+}
