@@ -109,8 +109,10 @@ export interface ActionOptions<T extends TableTypes, S extends StandardSchemaV1 
   ): unknown;
 }
 
-type ArgumentsOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<S> : undefined;
-type InputOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined;
+/** The arguments as a function gets them from its validator. */
+export type ArgumentsOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<S> : undefined;
+/** The arguments as a caller passes them. */
+export type InputOf<S> = S extends StandardSchemaV1 ? StandardSchemaV1.InferInput<S> : undefined;
 
 /** A query, a mutation or an action. */
 export interface AppFunction<Args = unknown, Result = unknown, Kind = "query" | "mutation" | "action"> {

@@ -2,7 +2,7 @@
  * What jobs cost the calls of a node. Two nodes take turns at the transfers of the suite `calls`, and one of
  * them has jobs that are not due. Then as many jobs fall due at once on the other, as after an outage.
  */
-import { KhonsuBank } from "../calls/khonsu-bank.ts";
+import { KhonsuBank, type KhonsuTransfers } from "../calls/khonsu-bank.ts";
 import { compare } from "../compare.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import { timed } from "../timed.ts";
@@ -19,24 +19,32 @@ export async function jobs({ quick, progress }: SuiteOptions): Promise<SuiteResu
   await using without = await KhonsuBank.open(1);
   await using beside = await KhonsuBank.open(1);
   await beside.addJobs(JOBS, DAY_MS);
+  const [runsBeside, runsWithout]: [KhonsuTransfers[], KhonsuTransfers[]] = [[], []];
   const subjects = [
-    timed("khonsu, 100,000 pending jobs", plan, [], (seconds) => beside.transfer(seconds, CALLERS, 0)),
-    timed("khonsu, no jobs", plan, [], (seconds) => without.transfer(seconds, CALLERS, 0)),
+    timed("khonsu, 100,000 pending jobs", plan, runsBeside, (seconds) =>
+      beside.transfer(seconds, CALLERS, 0),
+    ),
+    timed("khonsu, no jobs", plan, runsWithout, (seconds) => without.transfer(seconds, CALLERS, 0)),
   ];
   const each = { name: "calls beside 100,000 pending jobs, one node", subjects, operations: 1 };
   const rows = await compare([each], { suite: "jobs", rounds: plan.rounds, progress });
-  const details = [await loneCaller("a lone caller, no jobs", without, plan.seconds)];
+  const details = [detailOf("100,000 pending jobs", runsBeside), detailOf("no jobs", runsWithout)];
+  details.push(detailOf("a lone caller, no jobs", [await without.transfer(plan.seconds, 1, 0)]));
   await without.addJobs(JOBS, 0);
-  details.push(await loneCaller("a lone caller, 100,000 due jobs", without, plan.seconds));
+  details.push(detailOf("a lone caller, 100,000 due jobs", [await without.transfer(plan.seconds, 1, 0)]));
   await Promise.all([without.audit(), beside.audit()]);
   return { rows, details, notes: [`Each node has ${CALLERS} callers in a process of their own.`] };
 }
 
-async function loneCaller(name: string, bank: KhonsuBank, forSeconds: number): Promise<Detail> {
-  const { count, jobRuns, seconds } = await bank.transfer(forSeconds, 1, 0);
+/** The node's CPU time varies less with the machine's other load than the rates do. */
+function detailOf(name: string, runs: readonly KhonsuTransfers[]): Detail {
+  const [calls, jobRuns, seconds, cpuSeconds] = (
+    ["count", "jobRuns", "seconds", "nodeCpuSeconds"] as const
+  ).map((figure) => runs.reduce((sum, run) => sum + run[figure], 0)) as [number, number, number, number];
   return {
     case: name,
-    "mean µs a call": Math.round((seconds * 1e6) / count),
+    "calls a second": Math.round(calls / seconds),
     "jobs a second": Math.round(jobRuns / seconds),
+    "node µs a call or job": Number(((cpuSeconds * 1e6) / (calls + jobRuns)).toFixed(1)),
   };
 }
