@@ -12,6 +12,7 @@ export {
 } from "./backup/index.ts";
 export { jobTablesLast } from "./backup/job-tables-last.ts";
 export { restoreValues } from "./backup/restore.ts";
+export { verifyRestore } from "./backup/restore-rules.ts";
 export {
   type ComparisonReport,
   ReplicaComparison,

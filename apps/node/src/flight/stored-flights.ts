@@ -85,7 +85,7 @@ export class StoredFlights implements FlightSource {
       ? await session.transact((tx) => storedColumns(tx, key, adds), { readOnly: true, signal })
       : undefined;
     const batches = checkingText(orEmpty(sent.batches, sent.schema), table);
-    await using upload = await session.upload(key, batches, { signal });
+    await using upload = await session.upload(key, batches, { signal, mode });
     await session.transact(
       async (tx) => {
         await call.authorizeWrite?.();

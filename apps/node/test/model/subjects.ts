@@ -223,7 +223,9 @@ export async function oneNode(
     command: (statement) => onNode("sql", statement),
     load: (key, batch, mode) =>
       load(key, batch, mode).catch((error) => {
-        throw /two rows would have/.test(error.message) ? Object.assign(error, { code: VIOLATED }) : error;
+        throw /two rows would have|fails the check|breaks the reference/.test(error.message)
+          ? Object.assign(error, { code: VIOLATED })
+          : error;
       }),
     async download(key) {
       await onNode("get", key, "--format", "arrow", "--output", file);

@@ -1,6 +1,7 @@
 /** Declares the model test of one kind of store. `KHONSU_SEED` sets the first seed. */
 import { test } from "vitest";
 import { KEYS, type KeyKind, type ProgramOptions } from "./program.ts";
+import { runRules } from "./rules/run-rules.ts";
 import { runProgram } from "./run-program.ts";
 import type { Subject } from "./subjects.ts";
 
@@ -27,5 +28,9 @@ export function testSubject(name: string, open: (seed: number) => Promise<Subjec
     } finally {
       await subject.close();
     }
+  });
+  test.each(seeds)(`${name} has the rules of SQLite, seed %i`, async (seed) => {
+    const subject = await open(seed);
+    await runRules(subject, seed, 2 * size.length).finally(() => subject.close());
   });
 }

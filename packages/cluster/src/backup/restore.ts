@@ -11,6 +11,8 @@ import { isJobTable } from "@khonsu/core/internal";
 import {
   type LoadOptions,
   loadRows,
+  restoreMarks,
+  SEQUENCES,
   stageRows,
   type TableDefinition,
   type UploadingStore,
@@ -21,6 +23,7 @@ import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
 import { type BackupValue, groupForRestore, readValues } from "./backup-values.ts";
 import { jobTablesLast } from "./job-tables-last.ts";
 import { verifyBackup } from "./read-backup.ts";
+import { keepMarks, verifyRestore } from "./restore-rules.ts";
 
 export interface RestoreOptions {
   /**
@@ -40,6 +43,7 @@ export interface RestoreOptions {
  *
  * @param open starts reading the backup from the beginning; called twice, and once more if it has jobs
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`: all keys were written, and some rows lack their parents
  * @throws any other error: some keys may have been written; retry with `resume`
  */
 export async function restore(
@@ -55,8 +59,8 @@ export async function restore(
   const failures: unknown[] = [];
   const onEntry = (size: number) => (bytes += size);
   const values = jobTablesLast((isFirstPass) => readValues(open(), isFirstPass ? { onEntry } : {}));
-  await restoreValues(values, {
-    store: { upload: (key, batches) => session.upload(key, batches, { inlineBytes: 0 }) },
+  const declared = await restoreValues(values, {
+    store: { upload: (key, batches, { mode }) => session.upload(key, batches, { inlineBytes: 0, mode }) },
     keysMax: keysPerTransaction,
     howToWrite,
     async commit({ rows, write, isLarge }) {
@@ -77,6 +81,7 @@ export async function restore(
   });
   await Promise.all(writing);
   if (failures.length > 0) throw failures[0];
+  await verifyRestore(session, declared);
   return manifest;
 }
 
@@ -106,36 +111,58 @@ export interface RestoreTarget {
   commit(part: {
     /** The number of rows by key. */
     readonly rows: ReadonlyMap<string, number>;
-    readonly write: (tx: TransactionContext) => void;
+    readonly write: (tx: TransactionContext) => Promise<void>;
     /** The rows of a large value are freed when `commit` returns, so it must wait for the transaction. */
     readonly isLarge: boolean;
   }): Promise<void>;
 }
 
-/** BK-4: each value is written whole and with its definition. A large one is a separate part. */
+/**
+ * BK-4: each value is written whole and with its definition. A large one is a separate part.
+ *
+ * @returns the keys of the declared tables, for `verifyRestore`
+ */
 export async function restoreValues(
   values: AsyncIterable<BackupValue>,
   target: RestoreTarget,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
+  const declared = new Set<string>();
+  const optionsFor = (definition: TableDefinition | undefined) => ({
+    ...target.howToWrite(definition),
+    isRestore: true,
+  });
   for await (const part of groupForRestore(values, target.keysMax)) {
+    for (const { key, definition } of [part].flat()) if (definition !== undefined) declared.add(key);
     if (Array.isArray(part)) {
       const rows = new Map(part.map(({ key, batch }) => [key, batch.numRows]));
-      const write = (tx: TransactionContext): void => {
+      const write = async (tx: TransactionContext): Promise<void> => {
+        await Promise.all(part.map(({ key, definition }) => keepMarks(tx, key, definition)));
         for (const { key, batch, definition } of part)
-          loadRows(tx, key, batch, target.howToWrite(definition));
+          await (key === SEQUENCES
+            ? restoreMarks(tx, batch)
+            : loadRows(tx, key, batch, optionsFor(definition)));
       };
       await target.commit({ rows, write, isLarge: false });
       continue;
     }
     const { key, batches, definition } = part;
-    const staged = target.isNextPartDone?.() ? undefined : await stageRows(target.store, key, batches);
+    const options = optionsFor(definition);
+    // The marks are compared with the stored ones, so they stay in memory.
+    const store = key === SEQUENCES ? {} : target.store;
+    const staged = target.isNextPartDone?.()
+      ? undefined
+      : await stageRows(store, key, batches, undefined, options.mode);
     let count = staged?.numRows ?? 0;
     if (staged === undefined) for await (const { numRows } of batches) count += numRows;
-    const write = (tx: TransactionContext): void => staged!.writeIn(tx, target.howToWrite(definition));
+    const write = async (tx: TransactionContext): Promise<void> => {
+      await keepMarks(tx, key, definition);
+      await (key === SEQUENCES ? restoreMarks(tx, staged!.batch!) : staged!.writeIn(tx, options));
+    };
     await target
       .commit({ rows: new Map([[key, count]]), write, isLarge: true })
       .finally(() => staged?.drop());
   }
+  return declared;
 }
 
 /**

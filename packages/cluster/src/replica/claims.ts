@@ -168,7 +168,13 @@ export class Claims {
   }
 
   /** At least the claims of which the transaction is a peer or a rival, the oldest first. */
-  #concerning({ ranges, reads, rows = NO_ITEMS, writes }: ShardTransaction): readonly Claim[] {
+  #concerning({
+    ranges,
+    reads,
+    rows = NO_ITEMS,
+    guards = NO_ITEMS,
+    writes,
+  }: ShardTransaction): readonly Claim[] {
     if (this.#claims.size === 0) return NO_ITEMS;
     let found: Set<Claim> | undefined;
     const add = (key: string | undefined) => {
@@ -177,7 +183,7 @@ export class Claims {
     };
     add(undefined);
     if (ranges.length > 0) for (const key of this.#claims.keys()) add(key);
-    else for (const used of [reads, rows, writes]) for (const { key } of used) add(key);
+    else for (const used of [reads, rows, guards, writes]) for (const { key } of used) add(key);
     return found === undefined ? NO_ITEMS : [...found].sort((a, b) => a.number - b.number);
   }
 
@@ -255,7 +261,8 @@ export class Claims {
   #isRival(transaction: ShardTransaction, takesLocks: boolean, claim: Claim): boolean {
     if (!takesLocks && claim.isOnlyLocked) return false;
     const used = partOn(transaction, claim.key, takesLocks);
-    if (used.reads.length + used.ranges.length + used.rows!.length + used.writes.length === 0) return false;
+    const { reads, ranges, rows, guards = NO_ITEMS, writes } = used;
+    if (reads.length + ranges.length + rows!.length + guards.length + writes.length === 0) return false;
     if (claim.locks === undefined) {
       claim.locks = new LockTable();
       claim.locks.hold(claim.holder, this.#footprintOf(partOn(claim.transaction, claim.key, true)));
@@ -305,12 +312,18 @@ function indexKeyOf({ key, read, written }: Pick<Claim, "key" | "read" | "writte
   return typeof key === "string" && read + written !== NOTHING ? key : undefined;
 }
 
-function readOf({ ranges, reads, rows = [] }: ShardTransaction, key: Claim["key"]): number {
+function readOf(
+  { ranges, reads, rows = [], guards = NO_ITEMS }: ShardTransaction,
+  key: Claim["key"],
+): number {
   if (ranges.some((range) => overlaps(range, key)) || reads.some((read) => read.key === key)) return WHOLE;
   let widest = NOTHING;
   for (const { key: table, query = "" } of rows)
     if (table === key) widest = Math.max(widest, query === WHOLE_TABLE_QUERY ? WHOLE : query ? PART : ROWS);
-  return widest;
+  const guard = guards.find((each) => each.key === key);
+  if (guard === undefined) return widest;
+  if (guard.ranges.includes(WHOLE_TABLE_QUERY)) return WHOLE;
+  return Math.max(widest, guard.ranges.length > 0 ? PART : guard.parents.length > 0 ? ROWS : NOTHING);
 }
 
 function writtenOf({ writes }: ShardTransaction, key: Claim["key"]): number {

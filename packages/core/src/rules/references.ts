@@ -8,11 +8,12 @@ import { type CellRow, type Cells, withMissingCells } from "../engine/cells/cell
 import { cellsOf } from "../engine/table-reader.ts";
 import type { KhonsuError } from "../errors.ts";
 import { LOOKUPS_MAX } from "../row-api/batch-table.ts";
+import type { TableMetadata } from "../row-api/table-metadata.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { firstWith } from "../table/index-range.ts";
 import { each, type Flow } from "./flow.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
-import { type BoundReference, identityOf, isSameValue, type RuledTable, valueIn } from "./ruled-table.ts";
+import { type BoundReference, identityOf, isSameValue, RuledTable, valueIn } from "./ruled-table.ts";
 
 /** @internal */
 export interface Obligation {
@@ -24,10 +25,12 @@ export interface Obligation {
   readonly rows?: readonly Cells[] | undefined;
 }
 
+/** More obligations are combined first, since they often have the same values. */
+const AT_ONCE_MAX = 8;
+
 export class Obligations {
   readonly #store: RuleStore;
-
-  readonly #open: Obligation[] = [];
+  #open: Obligation[] = [];
 
   constructor(store: RuleStore) {
     this.#store = store;
@@ -38,7 +41,9 @@ export class Obligations {
   }
 
   add(obligation: Obligation): void {
-    this.#open.push(obligation);
+    // The first `push` to an empty array allocates room for 17.
+    if (this.#open.length === 0) this.#open = [obligation];
+    else this.#open.push(obligation);
     if (this.#store.writes.savepoints > 0) this.#removeOnRollback();
   }
 
@@ -50,6 +55,19 @@ export class Obligations {
       if (value !== undefined && !isSameValue(value, old && valueIn(bound, old)))
         this.add({ child: name, reference: bound.reference, values: [value] });
     }
+  }
+
+  /**
+   * Whether nothing is left to verify. An embedded store looks up the parents of a few rows here, which is
+   * cheaper than a flow. Every other case is left to `verify`.
+   */
+  verifyAtOnce(): boolean {
+    const open = this.#open;
+    const store = this.#store;
+    if (open.length === 0) return true;
+    if (!store.isLocal || open.length > AT_ONCE_MAX || store.writes.savepoints > 0) return false;
+    while (open.length > 0 && hasLocalParent(store, open[open.length - 1]!)) open.pop();
+    return open.length === 0;
   }
 
   /**
@@ -95,6 +113,17 @@ function combined(obligations: readonly Obligation[]): Obligation[] {
           return { ...same[0]!, values: [...values.values()] };
         }),
   );
+}
+
+function hasLocalParent(store: RuleStore, { child, reference, values }: Obligation): boolean {
+  if (values.length !== 1) return false;
+  const { definition } = (store.metadata(child) as TableMetadata | undefined) ?? {};
+  if (definition?.rules?.references.includes(reference) !== true) return false;
+  const metadata = store.metadata(reference.table) as TableMetadata | undefined;
+  if (metadata?.definition === undefined) return false;
+  const parent = RuledTable.of(reference.table, metadata.schema, metadata.definition);
+  const end = parent.parentEnd(reference);
+  return store.hasParent(parent, end.index, parent.cellsWith(end, values[0]!)) === true;
 }
 
 export function* verify(store: RuleStore, { child: name, reference, values, rows }: Obligation): Flow<void> {

@@ -4,6 +4,7 @@ import { columnMismatch } from "../arrow/schema.ts";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf } from "../engine/table-reader.ts";
+import { appended, NONE } from "../isolation/growing-list.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import { checkUnique } from "../row-api/table-ranges.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
@@ -11,7 +12,7 @@ import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { cascade } from "./cascades.ts";
 import { aboveLargest, drawFree, type SequenceFiller, withinRange } from "./defaults.ts";
-import { type Flow, wait } from "./flow.ts";
+import { type Flow, run, wait } from "./flow.ts";
 import type { Obligations } from "./references.ts";
 import { atomically, type RuleStore } from "./rule-store.ts";
 import type { Filler, RuledTable } from "./ruled-table.ts";
@@ -31,40 +32,70 @@ export interface RowWrite {
  *
  * @param isInsert false if the caller has found that no row has its key, and the commit checks unique indexes
  */
-export function* addRow(
+export function addRow(
   write: RowWrite,
   given: Cells,
   fillers: readonly Filler[],
   isInsert: boolean,
-): Flow<Cells> {
-  const { store, table } = write;
+): MaybePromise<Cells> {
   const cells = given.slice() as (Cell | undefined)[];
   let inKey: SequenceFiller | undefined;
-  for (const filler of fillers) {
-    const { position, sequence } = filler;
+  let others: readonly SequenceFiller[] = NONE;
+  for (let i = 0; i < fillers.length; i++) {
+    const filler = fillers[i]!;
+    const { position } = filler;
     if (cells[position] !== undefined) continue;
-    if (sequence === undefined) cells[position] = filler.make();
-    else if (inKey === undefined && table.primary.positions.includes(position)) inKey = filler;
-    else cells[position] = yield* drawFree(store, table, filler, 1);
+    if (filler.sequence === undefined) cells[position] = filler.make();
+    else if (inKey === undefined && write.table.primary.positions.includes(position)) inKey = filler;
+    else others = appended(others, filler);
   }
-  for (let least = inKey?.sequence.start; ; least = yield* aboveLargest(store, table, inKey)) {
-    if (inKey !== undefined) {
-      const drawn = store.draw(inKey.sequence, least!, 1);
-      cells[inKey.position] = withinRange(
-        table,
-        inKey,
-        drawn instanceof Promise ? yield* wait(drawn) : drawn,
-      );
-    }
-    checkComplete(table, cells);
-    table.check(cells);
-    const adding = store.use(table, (open) => tryAdding(write, open, cells, isInsert));
-    if (adding instanceof Promise ? yield* wait(adding) : adding) break;
-    if (inKey === undefined)
-      throw constraintViolated(table.name, PRIMARY_KEY, table.show(table.primary.positions, cells));
+  const row: NewRow = { write, cells, inKey, isInsert };
+  return others.length === 0 ? addFrom(row, inKey?.sequence.start) : run(addAfterDrawing(row, others));
+}
+
+/** The usual steps of adding a row are plain functions, because a flow costs a tenth of an insert. */
+interface NewRow {
+  readonly write: RowWrite;
+  readonly cells: (Cell | undefined)[];
+  /** The sequence of a key column that has no value yet. */
+  readonly inKey: SequenceFiller | undefined;
+  readonly isInsert: boolean;
+}
+
+function* addAfterDrawing(row: NewRow, fillers: readonly SequenceFiller[]): Flow<Cells> {
+  const { store, table } = row.write;
+  for (const filler of fillers) row.cells[filler.position] = yield* drawFree(store, table, filler, 1);
+  return yield* wait(addFrom(row, row.inKey?.sequence.start));
+}
+
+function addFrom(row: NewRow, least: number | undefined): MaybePromise<Cells> {
+  const drawn = row.inKey && row.write.store.draw(row.inKey.sequence, least!, 1);
+  return drawn instanceof Promise ? drawn.then(addWith.bind(undefined, row)) : addWith(row, drawn);
+}
+
+function addWith(row: NewRow, drawn: number | undefined): MaybePromise<Cells> {
+  const { write, cells, inKey, isInsert } = row;
+  const { store, table } = write;
+  if (inKey !== undefined) cells[inKey.position] = withinRange(table, inKey, drawn!);
+  checkComplete(table, cells);
+  table.check(cells);
+  const adding = store.use(table, (open) => tryAdding(write, open, cells, isInsert));
+  return adding instanceof Promise ? adding.then(endAdding.bind(undefined, row)) : endAdding(row, adding);
+}
+
+function endAdding(row: NewRow, isAdded: boolean): MaybePromise<Cells> {
+  const { table, obligations } = row.write;
+  const { cells, inKey } = row;
+  if (isAdded) {
+    obligations.addRow(table, cells, undefined);
+    return cells;
   }
-  write.obligations.addRow(table, cells, undefined);
-  return cells;
+  if (inKey !== undefined) return run(addAboveLargest(row, inKey));
+  throw constraintViolated(table.name, PRIMARY_KEY, table.show(table.primary.positions, cells));
+}
+
+function* addAboveLargest(row: NewRow, inKey: SequenceFiller): Flow<Cells> {
+  return yield* wait(addFrom(row, yield* aboveLargest(row.write.store, row.write.table, inKey)));
 }
 
 function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells: Cells): void {
@@ -112,7 +143,7 @@ export function* upsertRow(write: RowWrite, cells: Cells, fillers: readonly Fill
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
   const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
   const old = key === undefined ? undefined : yield* wait(storedRow(store, table, key));
-  if (old === undefined) yield* addRow(write, cells, fillers, !hasKey);
+  if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));
   else yield* changeRow(write, key!, old, cells, false);
 }
 

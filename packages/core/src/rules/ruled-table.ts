@@ -152,7 +152,7 @@ export class RuledTable {
 
   /** Cells that have only the value of a reference. */
   cellsWith({ positions }: ReferenceEnd, value: CellRow): Cells {
-    const cells: (Cell | undefined)[] = [];
+    const cells = new Array<Cell | undefined>(positions[0]! + 1);
     for (let i = 0; i < positions.length; i++) cells[positions[i]!] = value[i];
     return cells;
   }

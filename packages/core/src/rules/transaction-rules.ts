@@ -6,7 +6,7 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
-import type { CellRow } from "../engine/cells/cell.ts";
+import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import type { BatchChanges, RuleKeeper } from "../row-api/rule-keeper.ts";
@@ -46,13 +46,15 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
   insert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown> {
     const write = this.#rowWrite(table, binding, policy, undefined);
     const { fillers, mayOmit, hasKeyDefault } = write.table.defaultsFor(binding.type);
-    const added = this.#run(
-      table.name,
-      addRow(write, binding.cellsOfGiven(row, table.name, mayOmit), fillers, true),
-    );
-    if (added instanceof Promise)
-      return added.then((cells) => (hasKeyDefault ? binding.givenKeyOf(cells) : undefined));
-    return hasKeyDefault ? binding.givenKeyOf(added) : undefined;
+    const cells = binding.cellsOfGiven(row, table.name, mayOmit);
+    try {
+      const added = addRow(write, cells, fillers, true);
+      if (added instanceof Promise)
+        return keyOnceAdded(this.#noting(table.name, added), binding, hasKeyDefault);
+      return hasKeyDefault ? binding.givenKeyOf(added) : undefined;
+    } catch (error) {
+      throw this.store.noteRefusal(table.name, error);
+    }
   }
 
   upsert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<void> {
@@ -152,7 +154,8 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
   }
 
   verify(skipsDeferred: boolean): MaybePromise<void> {
-    return this.#obligations.size === 0 ? undefined : run(this.#obligations.verify(0, skipsDeferred));
+    const obligations = this.#obligations;
+    return obligations.verifyAtOnce() ? undefined : run(obligations.verify(0, skipsDeferred));
   }
 
   verifyRestored(name: string): MaybePromise<void> {
@@ -244,4 +247,8 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
   #noting<T>(name: string, result: Promise<T>): Promise<T> {
     return result.catch((error: unknown) => Promise.reject(this.store.noteRefusal(name, error)));
   }
+}
+
+function keyOnceAdded(added: Promise<Cells>, binding: CellBinding, hasKeyDefault: boolean): Promise<unknown> {
+  return added.then((cells) => (hasKeyDefault ? binding.givenKeyOf(cells) : undefined));
 }

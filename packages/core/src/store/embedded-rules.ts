@@ -46,10 +46,16 @@ interface Guard {
   parents: readonly { readonly index: string; readonly key: KeyValue }[];
 }
 
+const SEARCHED_MAX = 8;
+
+const byName = (guards: readonly Guard[]) => new Map(guards.map((guard) => [guard.name, guard]));
+
 export class EmbeddedRuleStore implements RuleStore {
   readonly isLocal = true;
   readonly heap = undefined;
-  readonly guards = new Map<string, Guard>();
+  guards: readonly Guard[] = NONE;
+  /** Only a transaction with many tables needs it. */
+  #guardsByName: Map<string, Guard> | undefined = undefined;
   readonly #state: TransactionState;
   readonly #sequences: Sequences;
   readonly #commit: OwnCommit;
@@ -99,12 +105,15 @@ export class EmbeddedRuleStore implements RuleStore {
     const open = this.#open(table);
     const layout = table.indexes[index]!;
     const key = layout.keyOf(cells)!;
-    const query = layout.lookupOf(cells, cells)!;
-    const [found] = selectRows(open, index, query, key);
-    // Only an absence is an ordinary read, on which the program may base a decision.
-    if (found === undefined) return open.select(index, query, true).length > 0;
-    // The write of a row conflicts with its deletion.
-    if (open.buffer?.find(keyOf(open.table, found)!) !== undefined) return true;
+    const isAsCommitted = open.buffer === undefined && open.table.log.lastChange <= open.snapshot;
+    if (!isAsCommitted || open.table.indexes[index]!.find(key) < 0) {
+      const query = layout.lookupOf(cells, cells)!;
+      const [found] = selectRows(open, index, query, key);
+      // Only an absence is an ordinary read, on which the program may base a decision.
+      if (found === undefined) return open.select(index, query, true).length > 0;
+      // The write of a row conflicts with its deletion.
+      if (open.buffer?.find(keyOf(open.table, found)!) !== undefined) return true;
+    }
     const guard = this.#guardOf(name);
     if (open.table !== this.#state.visible(name)?.value) this.guardRange(name, ALL_ROWS);
     else guard.parents = appended(guard.parents, { index: layout.definition.name, key });
@@ -152,6 +161,13 @@ export class EmbeddedRuleStore implements RuleStore {
     return noteRefusal(this.#state, name, error);
   }
 
+  findGuard(name: string): Guard | undefined {
+    if (this.#guardsByName !== undefined) return this.#guardsByName.get(name);
+    const { guards } = this;
+    for (let i = 0; i < guards.length; i++) if (guards[i]!.name === name) return guards[i];
+    return undefined;
+  }
+
   #open({ name, keyColumn, schema, definition }: RuledTable): OpenTable {
     const open = OpenTable.of(this.#state, name, keyColumn, schema);
     // Under read committed, the reservation of a thread may have replayed a change of the definition.
@@ -160,14 +176,16 @@ export class EmbeddedRuleStore implements RuleStore {
   }
 
   #guardOf(name: string): Guard {
-    let guard = this.guards.get(name);
+    let guard = this.findGuard(name);
     if (guard !== undefined) return guard;
     const state = this.#state;
     const version = state.visible(name);
     const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
     const definition = isWritten ? undefined : definitionWithRules(version?.value);
     guard = { name, version, asOf: state.snapshot, definition, ranges: undefined, parents: NONE };
-    this.guards.set(name, guard);
+    this.guards = appended(this.guards, guard);
+    if (this.guards.length > SEARCHED_MAX) this.#guardsByName ??= byName(this.guards);
+    this.#guardsByName?.set(name, guard);
     return guard;
   }
 }
@@ -204,8 +222,8 @@ function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undef
  */
 export function certifyRules(state: TransactionState): void {
   const { manager } = state.host;
-  const guards = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store.guards;
-  for (const guard of guards?.values() ?? []) {
+  const store = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store;
+  for (const guard of store?.guards ?? NONE) {
     if (isKept(guard, manager.store.find(guard.name))) continue;
     throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", { kind: "read-write", key: guard.name });
   }
@@ -213,7 +231,8 @@ export function certifyRules(state: TransactionState): void {
   for (let i = 0; i < entries.length; i++) {
     const { key, operation } = entries[i]!;
     const hasRules = definitionWithRules(manager.findTable(key)?.value) !== undefined;
-    if (hasRules && operation.kind !== "ensure" && guards?.has(key) !== true) throw writeConflict(key);
+    if (hasRules && operation.kind !== "ensure" && store?.findGuard(key) === undefined)
+      throw writeConflict(key);
   }
 }
 

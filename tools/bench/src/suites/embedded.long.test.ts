@@ -3,12 +3,14 @@
  * documented form.
  */
 
+import { Khonsu } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { type BenchCase, compare } from "../compare.ts";
 import { silent } from "../progress.ts";
 import { jsonRow, type MeasuredRow } from "../report/row.ts";
 import { durableCase } from "./durable.ts";
 import { failover } from "./failover.ts";
+import { childrenOfBusyParent, insertCase } from "./rules.ts";
 import { twoRowsCases } from "./two-rows.ts";
 import { sumCase } from "./whole-table.ts";
 
@@ -51,4 +53,10 @@ test("failover: killing the leader of each available cluster yields a measured p
     expect(row.kills).toBe(1);
     expect(Number(row["worst pause ms"])).toBeGreaterThan(0);
   }
+});
+
+test("rules: Khonsu and SQLite insert, and the updates of a parent make no child retry", async () => {
+  await expectAllRun("rules", [insertCase(100)]);
+  await using db = await Khonsu.open();
+  expect(await childrenOfBusyParent("embedded", db, 500)).toMatchObject({ retries: 0 });
 });

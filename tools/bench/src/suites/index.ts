@@ -12,6 +12,7 @@ import { live } from "./live.ts";
 import { load } from "./load.ts";
 import { minutesOfOrders, orders } from "./orders.ts";
 import { rows } from "./rows.ts";
+import { rules } from "./rules.ts";
 import { scaling } from "./scaling.ts";
 import { split, splitKeys } from "./split.ts";
 import { sql } from "./sql.ts";
@@ -33,6 +34,7 @@ const MINUTES_A_KILL = 0.1;
 export const suites: Readonly<Record<string, Suite>> = {
   core: suite(core, 2, 0.3),
   rows: suite(rows, 4, 1),
+  rules: suite(rules, 0.8, 0.4),
   live: suite(live, 1.5, 0.7),
   threads: suite(threads, 4, 2),
   scaling: suite(scaling, 0.7, 0.3),

@@ -138,7 +138,6 @@ async function commit(
   table: Schema | undefined,
   how: LoadHow,
 ): Promise<Loaded> {
-  const rows = await stageRows(store, key, checkingText(batches, table));
   const adds = how.append ? "append" : how.upsert ? "upsert" : undefined;
   const options: LoadOptions = {
     mode: adds ?? (definition === undefined ? "write" : "replace"),
@@ -147,11 +146,12 @@ async function commit(
     ...(how.ifAbsent && { ifAbsent: true }),
     ...(how.ifVersion !== undefined && { ifVersion: how.ifVersion as CommitTimestamp }),
   };
+  const rows = await stageRows(store, key, checkingText(batches, table), undefined, options.mode);
   let committed = 0 as CommitTimestamp;
   const write = async (tx: TransactionContext) => {
     if (adds !== undefined && how.primaryKey !== undefined)
       await tx.defineTable(key, tableOptions(how, await newColumns(tx, key, rows.schema))!);
-    rows.writeIn(tx, adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options);
+    await rows.writeIn(tx, adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options);
     tx.onCommit((timestamp) => {
       committed = timestamp;
     });

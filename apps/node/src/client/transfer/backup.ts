@@ -1,7 +1,7 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
 import { backupFrames } from "@khonsu/cluster";
-import { jobTablesLast, restoreValues, tablesToBackUp } from "@khonsu/cluster/internal";
+import { jobTablesLast, restoreValues, tablesToBackUp, verifyRestore } from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { writeFile } from "@khonsu/files";
@@ -72,12 +72,13 @@ export async function restore(
     read += size;
     phase.update(read);
   };
+  let declared: ReadonlySet<string>;
   try {
     await run.begin();
     const values = jobTablesLast((isFirstPass) =>
       readBackup(path, manifest, isFirstPass ? onEntry : () => {}),
     );
-    await restoreValues(values, {
+    declared = await restoreValues(values, {
       store,
       keysMax: PART_KEYS,
       howToWrite: (definition) =>
@@ -88,10 +89,11 @@ export async function restore(
       commit: ({ rows, write }) => run.addWhole(rows, write),
     });
     await run.end();
-    return run.result;
   } catch (error) {
     throw run.explain(error);
   } finally {
     phase.end();
   }
+  await verifyRestore(store, declared);
+  return run.result;
 }

@@ -155,7 +155,10 @@ export class Import {
    *
    * @param rows the number of its rows by key
    */
-  async addWhole(rows: ReadonlyMap<string, number>, write: (tx: TransactionContext) => void): Promise<void> {
+  async addWhole(
+    rows: ReadonlyMap<string, number>,
+    write: (tx: TransactionContext) => Promise<void>,
+  ): Promise<void> {
     const isDone = this.isNextPartDone;
     const next = { parts: this.#part + 1, rows: 0 };
     if (!isDone) {

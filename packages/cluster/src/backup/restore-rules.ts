@@ -1,0 +1,57 @@
+/** What a restore does for tables with rules, which arrive in any order (TB-27). */
+import type { MaybePromise, TransactionContext } from "@khonsu/core";
+import { codeOf, messageOf } from "@khonsu/core/errors";
+import {
+  batchTableOf,
+  carryMarks,
+  ruledTransactionOf,
+  type TableDefinition,
+  transferOf,
+} from "@khonsu/core/tables";
+
+/** Call it before the table is replaced. */
+export async function keepMarks(
+  tx: TransactionContext,
+  key: string,
+  definition: TableDefinition | undefined,
+): Promise<void> {
+  const rules = definition?.rules;
+  if (rules === undefined || !rules.defaults.some(({ kind }) => kind === "sequence")) return;
+  const replaced = (await batchTableOf(tx, key)!.metadata())?.definition?.rules;
+  if (replaced !== undefined) await carryMarks(tx, replaced, rules);
+}
+
+/**
+ * Verifies the references from and to the restored tables, in one transaction for each referring table.
+ *
+ * @param restored the keys of the declared tables among them
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, whose message names an orphan of each table that has any
+ * @internal
+ */
+export async function verifyRestore(
+  store: { transact<T>(body: (tx: TransactionContext) => MaybePromise<T>): Promise<T> },
+  restored: ReadonlySet<string>,
+): Promise<void> {
+  if (restored.size === 0) return;
+  const tables = await store.transact((tx) =>
+    transferOf(tx).listTables({ bytesMin: Number.POSITIVE_INFINITY }),
+  );
+  const violations: Error[] = [];
+  for (const { key, definition } of tables) {
+    if (!definition?.rules?.references.some(({ table }) => restored.has(key) || restored.has(table)))
+      continue;
+    try {
+      await store.transact((tx) => ruledTransactionOf(tx).withRules!((rules) => rules.verifyRestored(key)));
+    } catch (error) {
+      if (!BROKEN.has(codeOf(error))) throw error;
+      violations.push(error as Error);
+    }
+  }
+  const [first] = violations;
+  if (first === undefined) return;
+  first.message = `All keys are restored, but references are broken. ${violations.map(messageOf).join(". ")}`;
+  throw first;
+}
+
+/** A parent lacks a row, or no longer has the referenced columns. */
+const BROKEN = new Set<unknown>(["KHONSU_CONSTRAINT_VIOLATED", "KHONSU_SCHEMA_MISMATCH"]);
