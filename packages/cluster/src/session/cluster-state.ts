@@ -787,7 +787,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return response;
   }
 
-  /** It sends the request even after a failure, because a node lets the code of an app continue only from a response. */
+  /**
+   * It sends the request even after a failure, because a node lets the code of an app continue only from a
+   * response.
+   */
   async #callAfter(prediction: Prediction, shard: number, request: ShardRequest): Promise<ServedResponse> {
     await prediction.settled;
     const response = await this.host.shards.ask(shard, request);

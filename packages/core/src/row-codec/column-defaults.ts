@@ -24,7 +24,7 @@ import type { RuleValue } from "./rules.ts";
  * ```
  * @param type default: `Int32`
  */
-export function serial<T extends Int = Int32>(type?: T): WithDefault<T> {
+export function serial<T extends Int = Int32>(type?: T): WithDefault<NoInfer<T>> {
   return { defaulted: type ?? (new Int32() as T), by: { kind: "sequence" } };
 }
 

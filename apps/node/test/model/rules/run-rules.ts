@@ -36,14 +36,12 @@ const TABLES = `
 
 function stepOf(random: Random): Step {
   const id = () => random.below(IDS);
-  const orNull = () => (random.chance(0.25) ? null : id());
+  const orNull = () => (random.chance(4) ? null : id());
   const table = NAMES[random.below(NAMES.length)]!;
-  const size = random.chance(0.5);
+  const size = random.chance();
   const values = (): Values => ({
     ...(table === "leaves" ? { child: orNull() } : { code: orNull() }),
-    ...(table === "children"
-      ? { boss: random.chance(0.5) ? null : id() }
-      : size && { size: random.below(10) }),
+    ...(table === "children" ? { boss: random.chance() ? null : id() } : size && { size: random.below(10) }),
   });
   const row = (): Values => (table === "leaves" ? values() : { id: id(), ...values() });
   const choice = random.below(20);
@@ -53,7 +51,7 @@ function stepOf(random: Random): Step {
   if (choice < 12) return { table, kind: "upsert", row: row() };
   if (choice < 16) return { table, kind: "update", id: id(), row: values() };
   if (choice < 19 || table === "parents") return { table, kind: "delete", id: id() };
-  const ids = Array.from({ length: IDS }, (_, at) => at).filter((at) => at === 0 || random.chance(0.6));
+  const ids = Array.from({ length: IDS }, (_, at) => at).filter((at) => at === 0 || !random.chance(3));
   return { table, kind: "write", rows: ids.map((id) => ({ id, code: null, boss: null })) };
 }
 
@@ -102,7 +100,7 @@ const isVerifiedLate = ({ kind }: Step) => kind === "upsert" || kind === "append
 
 function transactionOf(random: Random): Step[] {
   const steps = [stepOf(random)];
-  while (!isVerifiedLate(steps.at(-1)!) && random.chance(0.4)) steps.push(stepOf(random));
+  while (!isVerifiedLate(steps.at(-1)!) && random.chance(3)) steps.push(stepOf(random));
   return steps;
 }
 
@@ -122,7 +120,7 @@ export async function runRules(
   using db = new DatabaseSync(":memory:");
   db.exec(TABLES);
   const transact = <T>(body: (tx: TransactionContext) => Promise<T>) =>
-    subject.settle(subject.store.transact(body));
+    subject.settle(subject.store.transact(body, {}));
   const types = NAMES.map((name) => [KEYS[name], TYPES[name]] as const);
   await transact((tx) => defineTables(tx, types));
   const calls = new Calls(subject);
@@ -158,9 +156,12 @@ export async function runRules(
       expect(comparable(name, tables[i]!), label).toEqual(comparable(name, expected));
     }
     const leaves = new Set(tables[2]!.map(({ id }) => id as number));
-    seen.gone = seen.gone.union(seen.leaves.difference(leaves));
+    for (const id of seen.leaves) if (!leaves.has(id)) seen.gone.add(id);
     seen.leaves = leaves;
-    expect([...leaves.intersection(seen.gone)], label).toEqual([]);
+    expect(
+      [...leaves].filter((id) => seen.gone.has(id)),
+      label,
+    ).toEqual([]);
   }
   expect(seen.violations).toBeGreaterThan(0);
   expect(seen.violations).toBeLessThan(length);

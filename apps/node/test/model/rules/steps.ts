@@ -5,7 +5,7 @@
  * deletion sets that column to null. A leaf has a generated key, and restricts the deletion of its child.
  */
 import { optional, rowType, serial, type TransactionContext, withDefault } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
+import { Int32, RecordBatch, vectorFromArray } from "apache-arrow";
 
 export const TYPES = {
   parents: rowType(
@@ -59,8 +59,12 @@ export type Step = { readonly table: Name } & (
 
 /** A batch with the columns of the first row. */
 export function batchOfValues(rows: readonly Values[]) {
-  const columns = Object.keys(rows[0]!).map((name) => [name, optional(new Int32())]);
-  return rowType(Object.fromEntries(columns)).toBatch(rows as never);
+  const columnOf = (name: string) =>
+    vectorFromArray(
+      rows.map((row) => row[name] ?? null),
+      new Int32(),
+    ).data[0]!;
+  return new RecordBatch(Object.fromEntries(Object.keys(rows[0]!).map((name) => [name, columnOf(name)])));
 }
 
 /** Returns the generated keys. */

@@ -14,6 +14,7 @@ import {
   omittedBy,
   RuledTable,
   ruledTransactionOf,
+  type TableDefinition,
   type TransactionRules,
 } from "@khonsu/core/tables";
 import { mergePolicy, upsertPolicy } from "@khonsu/core/transactions";
@@ -57,7 +58,11 @@ export class CheckedUpload {
   async accept(batch: RecordBatch): Promise<RecordBatch> {
     const { table } = this.batches;
     const complete = (tx: TransactionContext) =>
-      ruledTransactionOf(tx).withRules!((rules) => (rules as TransactionRules).complete(table, batch));
+      ruledTransactionOf(tx).withRules!(async (keeper) => {
+        const rules = keeper as TransactionRules;
+        requireSameRules(table.name, table, (await rules.store.metadata(table.name))?.definition);
+        return await rules.complete(table, batch);
+      });
     const rows =
       omittedBy(batch, table).length === 0 ? conformGiven(table, batch) : await this.#transact(complete);
     this.batches.add(rows);
@@ -83,8 +88,7 @@ export async function loadByRules(
   const stored = (await store.metadata(key))?.definition;
   const table = checked?.batches.table;
   if (stored?.rules !== undefined) {
-    if (table === undefined || encodeDefinition(table.definition) !== encodeDefinition(stored))
-      refuseUnchecked(key);
+    requireSameRules(key, table, stored);
     if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
     rules.oblige(checked!.batches.obligations(true));
   }
@@ -97,6 +101,15 @@ export async function loadByRules(
       (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options),
       mode === "upsert",
     );
+}
+
+function requireSameRules(
+  key: string,
+  checked: RuledTable | undefined,
+  stored: TableDefinition | undefined,
+): void {
+  if (!checked || !stored || encodeDefinition(checked.definition) !== encodeDefinition(stored))
+    refuseUnchecked(key);
 }
 
 export function refuseUnchecked(key: string): never {

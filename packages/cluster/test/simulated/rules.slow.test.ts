@@ -1,0 +1,119 @@
+/** Tables with rules in a simulated cluster: concurrent writers under faults, uploads and backups. */
+import { backup, type ClusterNode, restore } from "@khonsu/cluster";
+import { shardsOf } from "@khonsu/cluster/internal";
+import { rowType, type TransactionContext } from "@khonsu/core";
+import { howMany } from "@khonsu/properties/how-many";
+import { Int32, tableFromArrays } from "apache-arrow";
+import { expect, test } from "vitest";
+import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Families, Kept, LEVELS, Parent } from "../../../testkit/src/transaction-suite/tables/families.ts";
+
+const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
+const SEEDS = Array.from({ length: howMany(1, 6) }, (_, at) => FIRST_SEED + at);
+const VIOLATED = { code: "KHONSU_CONSTRAINT_VIOLATED" };
+
+test.each(SEEDS)("TB-20, TB-23: crashes and splits leave no orphan and repeat no key, seed %i", (seed) =>
+  inCluster({ seed, shards: 1, restores: 0.02 }, async (cluster) => {
+    const { runtime } = cluster;
+    const families = new Families(seed);
+    await runtime.settle(cluster.node(1).session().transact(Families.define));
+    let isOver = false;
+    const client = async (number: number): Promise<void> => {
+      const options = { isolation: LEVELS[number % LEVELS.length]! };
+      for (let count = 0; !isOver; count++) {
+        // A new client outside the cluster knows no rules yet. Its requests pass through the first node.
+        const id = number < 3 ? 1 : 1 + (count % 3);
+        const sessionOf = (node: ClusterNode) => (number < 3 ? outsideSession(cluster) : node.session());
+        if (cluster.isServing(id))
+          await families.step(
+            (body) => cluster.onNode(id, (node) => sessionOf(node).transact(body, options)),
+            true,
+          );
+        await runtime.sleep(20);
+      }
+    };
+    const clients = Promise.all(Array.from({ length: 6 }, (_, number) => client(number)));
+    const audit = () => runtime.settle(outsideSession(cluster).transact(Families.audit));
+    for (const kind of ["split", "crash", "split", "crash", "merge"] as const) {
+      await runtime.elapse(500);
+      await audit();
+      const [shard, into] = shardsOf(cluster.directory.state!) as [number, number];
+      if (kind !== "crash") {
+        await migration(cluster, kind === "split" ? { kind, shard } : { kind, shard, into });
+        continue;
+      }
+      const victim = cluster.leaderOf(cluster.placement.shardOf("parents")) ?? 1;
+      cluster.crash(victim);
+      await runtime.elapse(600);
+      await runtime.settle(cluster.start(victim));
+    }
+    isOver = true;
+    await runtime.settle(clients);
+    await audit();
+    expect(families.keys.size).toBeGreaterThan(20);
+    expect(cluster.problems).toEqual([]);
+  }),
+);
+
+const SENT = { inlineBytes: 0, mode: "append" } as const;
+const childrenOf = (...parents: number[]) => tableFromArrays({ parent: Int32Array.from(parents) });
+
+async function addParents(tx: TransactionContext): Promise<void> {
+  await Families.define(tx);
+  await tx.append("parents", Parent.toBatch([1, 2].map((id) => ({ id, visits: 0 }))));
+}
+
+test("TB-22: an upload gets its defaults and is checked as it streams, and its parents at the commit", () =>
+  inCluster({ shards: 2 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    const settle = cluster.runtime.settle.bind(cluster.runtime);
+    const upload = (...parents: number[]) =>
+      settle(session.upload("kept", [childrenOf(1), childrenOf(...parents)], SENT));
+    const load = (rows: Awaited<ReturnType<typeof upload>>) =>
+      settle(session.transact((tx) => tx.load(rows, { mode: "append" })));
+    await settle(session.transact(addParents));
+    await expect(upload(-1)).rejects.toMatchObject({ ...VIOLATED, rule: "real" });
+    await expect(load(await upload(2, 3))).rejects.toMatchObject({ ...VIOLATED, rule: "ofParent" });
+    const [good, orphaned, outdated] = [await upload(1, 1), await upload(2), await upload(1)];
+    expect(good.sent).toBeDefined();
+    await load(good);
+    await settle(session.transact((tx) => tx.table("parents", Parent).delete(2)));
+    await expect(load(orphaned)).rejects.toMatchObject({ ...VIOLATED, rule: "ofParent" });
+    await settle(
+      session.transact((tx) => tx.defineTable("kept", { key: "id", checks: { low: ["id", "<", 999] } })),
+    );
+    await expect(load(outdated)).rejects.toThrow("Upload them again");
+    const { rows } = await settle(session.transact((tx) => tx.table("kept", Kept).page()));
+    expect(rows.map(({ parent }) => parent)).toEqual([1, 1, 1]);
+  }));
+
+test("TB-27: a cluster is restored with its rules and sequences, also from a table that is uploaded", async () => {
+  const chunks: Uint8Array[] = [];
+  const count = 140_000;
+  await inCluster({ shards: 2 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    const settle = cluster.runtime.settle.bind(cluster.runtime);
+    await settle(session.transact(addParents));
+    const rows = tableFromArrays({ parent: new Int32Array(count / 4).fill(1) });
+    for (let i = 0; i < 4; i++) await settle(session.transact((tx) => tx.append("kept", rows)));
+    await settle(session.transact((tx) => tx.table("kept", Kept).delete(count)));
+    await settle(backup(session, { write: async (bytes) => void chunks.push(bytes) }));
+  });
+  await inCluster({ shards: 3, nodes: 1, replicas: 1 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    const settle = cluster.runtime.settle.bind(cluster.runtime);
+    await settle(
+      restore(session, async function* () {
+        yield* chunks;
+      }),
+    );
+    const insert = (parent: number) =>
+      settle(session.transact((tx) => tx.table("kept", Kept).insert({ parent })));
+    expect(await insert(2)).toBeGreaterThan(count);
+    await expect(insert(3)).rejects.toMatchObject(VIOLATED);
+    const Bare = rowType({ id: new Int32() }, { key: "id" });
+    await expect(settle(session.transact((tx) => tx.table("parents", Bare).delete(1)))).rejects.toMatchObject(
+      VIOLATED,
+    );
+  });
+});
