@@ -135,6 +135,13 @@ function hasNames(versions: Versions, key: string, keyColumn: string): boolean {
   return isSameKeyName(versions.newest(key)?.value?.keyColumn, keyColumn);
 }
 
+/** Otherwise a later change may undo a row that an earlier one has put. */
+function changesRowsOnce({ keyColumn, steps }: RowsOperation): boolean {
+  if (steps.length > 1) return false;
+  const keys = keysOfChange({ ...steps[0]!, keyColumn });
+  return new Set(keys).size === keys.length;
+}
+
 /**
  * Whether a row change affects an index range that another transaction has read (TB-8). A prepared writer
  * locks its rows and the definition, so the result is the same at every time until its decision.
@@ -156,7 +163,8 @@ function affectsRange(
       const rows = completedRows(table, key, keyColumn, step);
       return rows !== undefined && hasAddedRowInRange(table, rows, range, key);
     };
-    if (isParent === true) return steps.some(changesRow) && !steps.some(putsRow);
+    if (isParent === true)
+      return steps.some(changesRow) && !(changesRowsOnce(operation) && putsRow(steps[0]!));
     return steps.some((step) => changesRow(step) || putsRow(step));
   } catch (error) {
     // A conflict may drop the rows that do not match the table, and keep the others.

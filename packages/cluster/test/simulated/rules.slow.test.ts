@@ -1,15 +1,17 @@
 /** Tables with rules in a simulated cluster: concurrent writers under faults, uploads and backups. */
-import { backup, type ClusterNode, restore } from "@khonsu/cluster";
+import { backup, type ClusterNode, ClusterSession, restore } from "@khonsu/cluster";
 import { shardsOf } from "@khonsu/cluster/internal";
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
 import { Families, Kept, LEVELS, Parent } from "../../../testkit/src/transaction-suite/tables/families.ts";
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 const SEEDS = Array.from({ length: howMany(1, 6) }, (_, at) => FIRST_SEED + at);
+const MESSAGE_BYTES = 2 ** 15;
 const VIOLATED = { code: "KHONSU_CONSTRAINT_VIOLATED" };
 
 test.each(SEEDS)("TB-20, TB-23: crashes and splits leave no orphan and repeat no key, seed %i", (seed) =>
@@ -85,6 +87,48 @@ test("TB-22: an upload gets its defaults and is checked as it streams, and its p
     await expect(load(outdated)).rejects.toThrow("Upload them again");
     const { rows } = await settle(session.transact((tx) => tx.table("kept", Kept).page()));
     expect(rows.map(({ parent }) => parent)).toEqual([1, 1, 1]);
+  }));
+
+test("TB-24: a cascade may exceed a message, and is refused as a whole if it exceeds the memory", () =>
+  inCluster({ nodes: 1, replicas: 1, shards: 2, messageBytes: MESSAGE_BYTES }, async (cluster) => {
+    const { clock, coordinators, router } = cluster.node(1);
+    const coordinator = withinLimit(coordinators, MESSAGE_BYTES);
+    const shards = { placement: router.placement, ask: router.ask.bind(router) };
+    const options = { shards, coordinator, clock, runtime: cluster.runtime };
+    const [session, full] = [
+      new ClusterSession(options),
+      new ClusterSession({ ...options, hasMemoryFor: () => false }),
+    ];
+    const settle = cluster.runtime.settle.bind(cluster.runtime);
+    const count = () => settle(session.transact((tx) => tx.table("owned").count()));
+    const remove = (tx: TransactionContext) => tx.table("parents", Parent).delete(1);
+    await settle(session.transact(addParents));
+    await settle(session.transact((tx) => tx.append("owned", childrenOf(...Array(12_000).fill(1), 2))));
+    await expect(settle(full.transact(remove))).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
+    expect(await count()).toBe(12_001);
+    await settle(session.transact(remove));
+    expect(await count()).toBe(1);
+  }));
+
+test("TB-24: a cascade whose reads exceed a message is refused, and changes nothing", () =>
+  inCluster({ nodes: 1, replicas: 1, shards: 1, messageBytes: MESSAGE_BYTES }, async (cluster) => {
+    const { clock, coordinators, router } = cluster.node(1);
+    const coordinator = withinLimit(coordinators, MESSAGE_BYTES);
+    const shards = { placement: router.placement, ask: router.ask.bind(router) };
+    const session = new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
+    const transact = <T>(body: (tx: TransactionContext) => T) =>
+      cluster.runtime.settle(session.transact(body));
+    const Link = rowType(
+      { id: new Int32(), up: new Int32() },
+      { key: "id", references: { up: { on: ["up"], table: "chain", onDelete: "cascade" } } },
+    );
+    const links = Array.from({ length: 600 }, (_, id) => ({ id, up: Math.max(0, id - 1) }));
+    await transact((tx) => tx.defineTable("chain", Link));
+    await transact((tx) => tx.append("chain", Link.toBatch(links)));
+    await expect(transact((tx) => tx.table("chain", Link).delete(0))).rejects.toMatchObject({
+      code: "KHONSU_TRANSACTION_TOO_LARGE",
+    });
+    expect(await transact((tx) => tx.table("chain", Link).count())).toBe(600);
   }));
 
 test("TB-27: a cluster is restored with its rules and sequences, also from a table that is uploaded", async () => {

@@ -16,6 +16,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   recovery: async () => (await import("../../mutants/recovery.ts")).recoveryMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,
   rows: async () => (await import("../../mutants/rows.ts")).rowsMutants,
+  rules: async () => (await import("../../mutants/rules.ts")).rulesMutants,
   migrations: async () => (await import("../../mutants/migrations.ts")).migrationsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
   storage: async () => (await import("../../mutants/storage.ts")).storageMutants,

@@ -7,6 +7,8 @@ import { GUARDS_VERSION, LATEST_VERSION } from "../feature-versions.ts";
 import { type KeyOperation, type RuleGuard, requiredVersion, type ShardTransaction } from "../transaction.ts";
 import { hashOfRules } from "./rule-guards.ts";
 
+type RowsOperation = Extract<KeyOperation, { kind: "rows" }>;
+
 const shows = (id: number, price = 5) =>
   tableFromArrays({ id: Int32Array.of(id), price: Int32Array.of(price) }).batches[0]!;
 
@@ -95,6 +97,13 @@ test("a child passes a prepared update of its parent, waits for a deletion, and 
   const deletion = log.prepare(change(undefined, [1]), guarded(log));
   expect([log.commit(change(shows(1)), child(log)), log.decide(deletion.id)]).toEqual(["busy", "committed"]);
   expect(log.commit(change(shows(1)), child(log))).toBe("conflict");
+});
+
+test("a write that updates a parent and then deletes it waits for a prepared child", () => {
+  const log = parents();
+  log.prepare(change(shows(1)), child(log));
+  const [update, deletion] = [change(shows(1, 6)), change(undefined, [1])] as [RowsOperation, RowsOperation];
+  expect(log.commit({ ...update, steps: [...update.steps, ...deletion.steps] }, guarded(log))).toBe("busy");
 });
 
 test("a search for children is certified and locked below serializable too", () => {

@@ -1,0 +1,108 @@
+// Bugs in defaults, references and checks (TB-19 to TB-27 in docs/internals/spec/tables.md).
+
+import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.ts";
+
+const core = (file: string) => `packages/core/src/${file}`;
+const cluster = (file: string) => `packages/cluster/src/${file}`;
+const shardTrial = testTrial("cluster", "src/shard/tables/rule-guards.test.ts");
+const simulatedTrial = testTrial("cluster", "test/simulated/rules.slow.test.ts");
+
+const mutants: readonly Mutant[] = [
+  {
+    name: "tb-19-unguarded-write-accepted",
+    trial: shardTrial,
+    description: "A shard accepts the write of a client that knows no rules.",
+    file: cluster("shard/tables/rule-guards.ts"),
+    search: "hashOf(key) !== 0 &&",
+    replace: "hashOf(key) < 0 &&",
+  },
+  {
+    name: "tb-20-mark-not-raised",
+    trial: simulatedTrial,
+    description: "A reservation raises the mark by only one value.",
+    file: core("rules/sequences.ts"),
+    search: "marks.upsert({ id, next: first + count })",
+    replace: "marks.upsert({ id, next: first + 1 })",
+  },
+  {
+    name: "tb-21-update-not-checked",
+    description: "The change of a stored row skips the checks.",
+    file: core("rules/row-writes.ts"),
+    search: "  table.check(now);\n",
+    replace: "",
+  },
+  {
+    name: "tb-22-rollback-keeps-verified",
+    description: "A rollback leaves the obligations closed that were verified after its savepoint.",
+    file: core("rules/references.ts"),
+    search: "for (const obligation of removed) this.#open.push(obligation);",
+    replace: "void removed;",
+  },
+  {
+    name: "tb-23-embedded-parent-not-certified",
+    trial: testTrial("threads", "test/rules.test.ts"),
+    description: "An embedded commit does not test what its rules have relied on.",
+    file: core("store/embedded-rules.ts"),
+    search: "if (isKept(guard, manager.store.find(guard.name))) continue;",
+    replace: "if (guard !== undefined || isKept(guard, undefined)) continue;",
+  },
+  {
+    name: "tb-23-shard-ignores-guards",
+    trial: simulatedTrial,
+    description: "A shard certifies neither parents nor searches for children.",
+    file: cluster("shard/tables/rule-guards.ts"),
+    search: "return ranges.some(hasChanged) || !hasParents(guard, versions);",
+    replace: "return false;",
+  },
+  {
+    name: "tb-23-parent-not-locked",
+    trial: shardTrial,
+    description: "A prepared child does not lock its parent.",
+    file: cluster("shard/footprint.ts"),
+    search: "for (const query of parents) indexReads.push({ key, query, isParent: true });",
+    replace: "",
+  },
+  {
+    name: "tb-23-deletion-after-update-passes",
+    trial: shardTrial,
+    description: "A write that puts a parent counts as keeping it, even if its next step deletes it.",
+    file: cluster("shard/footprint.ts"),
+    search: "changesRowsOnce(operation) && ",
+    replace: "",
+  },
+  {
+    name: "tb-24-cascade-stops-early",
+    description: "A cascade does not reach grandchildren.",
+    file: core("rules/cascades.ts"),
+    search: "next.push(...levelOf(child, ofChild));",
+    replace: "",
+  },
+  {
+    name: "tb-25-policy-resolves-conflict",
+    description: "A policy resolves the conflict of a row that was already checked.",
+    file: core("rules/rule-store.ts"),
+    search: 'table.isStrict && policy.onConflict !== "fail" ? failOnConflict(policy) : policy',
+    replace: "policy",
+  },
+  {
+    name: "tb-26-rows-not-verified",
+    description: "A new rule is not verified against the existing rows.",
+    file: core("rules/rule-changes.ts"),
+    search: "yield* verifyRows(store, table, table.references.slice(stored.references.length));",
+    replace: "",
+  },
+  {
+    name: "tb-27-marks-not-restored",
+    trial: simulatedTrial,
+    description: "A restore leaves out the marks of the sequences.",
+    file: core("rules/sequences.ts"),
+    search: "advanceMark(tx, id, next, 0)));",
+    replace: "[tx, id, next]));",
+  },
+];
+
+export const rulesMutants: MutantSuite = {
+  packages: ["cluster", "2pc", "core", "testkit", "paxos", "hash-ring", "threads"],
+  trial: testTrial("testkit", "src/transaction-suite/transaction-suite.test.ts", "TB-2"),
+  mutants,
+};
