@@ -1,7 +1,7 @@
 /** Tables with rules in a simulated cluster: concurrent writers under faults, uploads and backups. */
 import { backup, type ClusterNode, ClusterSession, restore } from "@khonsu/cluster";
 import { shardsOf } from "@khonsu/cluster/internal";
-import { rowType, type TransactionContext } from "@khonsu/core";
+import { isKhonsuError, rowType, type TransactionContext } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -31,14 +31,22 @@ test.each(SEEDS)("TB-20, TB-23: crashes and splits leave no orphan and repeat no
             (body) => cluster.onNode(id, (node) => sessionOf(node).transact(body, options)),
             true,
           );
-        await runtime.sleep(20);
+        await runtime.sleep(2);
       }
     };
-    const clients = Promise.all(Array.from({ length: 6 }, (_, number) => client(number)));
-    const audit = () => runtime.settle(outsideSession(cluster).transact(Families.audit));
+    // A later write may give an orphan its parent again.
+    async function auditor(): Promise<void> {
+      for (let id = 1; !isOver; id = 1 + (id % 3)) {
+        const audit = (node: ClusterNode) => node.session().transact(Families.audit, { readOnly: true });
+        if (cluster.isServing(id))
+          await cluster.onNode(id, audit).catch((error) => isKhonsuError(error) || Promise.reject(error));
+        await runtime.sleep(10);
+      }
+    }
+    const clients = Promise.all([auditor(), ...Array.from({ length: 6 }, (_, number) => client(number))]);
+    clients.catch(() => {});
     for (const kind of ["split", "crash", "split", "crash", "merge"] as const) {
       await runtime.elapse(500);
-      await audit();
       const [shard, into] = shardsOf(cluster.directory.state!) as [number, number];
       if (kind !== "crash") {
         await migration(cluster, kind === "split" ? { kind, shard } : { kind, shard, into });
@@ -51,7 +59,7 @@ test.each(SEEDS)("TB-20, TB-23: crashes and splits leave no orphan and repeat no
     }
     isOver = true;
     await runtime.settle(clients);
-    await audit();
+    await runtime.settle(outsideSession(cluster).transact(Families.audit));
     expect(families.keys.size).toBeGreaterThan(20);
     expect(cluster.problems).toEqual([]);
   }),

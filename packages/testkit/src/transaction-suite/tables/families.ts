@@ -22,7 +22,7 @@ function childType(onDelete: "restrict" | "cascade" | "set null") {
 export const Kept = childType("restrict");
 
 const CHILDREN = Object.entries({ kept: Kept, owned: childType("cascade"), freed: childType("set null") });
-const PARENTS = 4;
+const PARENTS = 2;
 
 type Body = (tx: TransactionContext) => Promise<string | undefined>;
 
@@ -72,11 +72,12 @@ export class Families {
     return async (tx) => {
       const [parents, children] = [tx.table("parents", Parent), tx.table(name, type)];
       if (kind < 3) return `${name} ${await children.insert({ parent })}`;
-      if (kind === 3) await parents.upsert({ id: parent, visits: 0 });
-      else if (kind === 4) await parents.delete(parent);
-      else if (kind === 5) await tx.table("kept", Kept).deleteRange({});
-      else if (kind === 6) await parents.upsert({ id: (parent + 1) % PARENTS, visits: 1 });
-      else
+      if (kind < 5) await parents.upsert({ id: parent, visits: kind });
+      else if (kind === 5) await parents.delete(parent);
+      else if (kind === 6) {
+        await tx.table("kept", Kept).deleteRange({});
+        await parents.delete(parent);
+      } else
         for (const { id } of (await children.page({ limit: 1 })).rows) await children.update(id, { parent });
       return undefined;
     };
