@@ -11,7 +11,18 @@ export { createServer } from "node:http2";
 export { Worker, workerData } from "node:worker_threads";
 export { AppError, app, startApp } from "@khonsu/app";
 export { connectApp } from "@khonsu/app/client";
-export { check, date, Khonsu, MemoryStorage, optional, orElse, RowCodec, rowType } from "@khonsu/core";
+export {
+  check,
+  date,
+  Khonsu,
+  MemoryStorage,
+  optional,
+  orElse,
+  RowCodec,
+  rowType,
+  serial,
+  withDefault,
+} from "@khonsu/core";
 export { createFlightServer } from "@khonsu/flight";
 export { startNode } from "@khonsu/node";
 export { useLive, useMutation, usePages, useQuery } from "@khonsu/react";

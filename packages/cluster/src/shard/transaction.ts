@@ -265,7 +265,7 @@ export interface ShardTransaction {
   readonly supportsTables?: boolean | undefined;
   /** The payloads that they carry are empty in `writes`. Undefined: none. */
   readonly uploads?: readonly UploadReference[] | undefined;
-  /** From `GUARDS_VERSION` on. Sorted by key, without duplicates. Undefined: none. */
+  /** From `GUARDS_VERSION` on. Sorted by key, without duplicates. Undefined: none. @internal */
   readonly guards?: readonly RuleGuard[] | undefined;
 }
 

@@ -99,13 +99,15 @@ export interface TransactionContext {
     type?: RowType<Row, string, unknown>,
     options?: Pick<MergeOptions, "onConflict">,
   ): RowTableContext<Row, never, unknown>;
-  /** Creates a declared table, or adds missing columns and indexes and sets which columns are optional. */
+  /**
+   * Creates a declared table, or adds missing columns, indexes and rules and sets which columns are optional.
+   */
   defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
     type: RowType<R, K, Key, I> | TableOptions,
     options?: DefineOptions,
   ): MaybePromise<void>;
-  /** Renames and drops columns of a declared table, and drops indexes. */
+  /** Renames and drops columns and indexes of a declared table, drops rules, and restarts sequences. */
   alterTable(key: string, options: AlterOptions): MaybePromise<void>;
   /** The columns, key, indexes and number of rows; undefined if the key is absent. */
   describeTable(key: string): MaybePromise<TableDescription | undefined>;
