@@ -1,4 +1,5 @@
 /** AP-5, TX-70: on a shard's leader, a batch runs while the one before it is being synced. */
+import type { TransactionContext } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
 import { PredictedCommit } from "../../cluster/src/replica/predicted-commit.ts";
 import { stateHash } from "../../cluster/src/wire/state-hash.ts";
@@ -15,7 +16,7 @@ async function onLeader(count: number, during: (cluster: TestCluster, call: numb
   const { runtime } = nodes;
   await runtime.elapse(5000);
   const leader = nodes.leaderOf(0)!;
-  const subject = { store: nodes.node(leader).session(), runtime };
+  const subject = { store: nodes.node(leader).session(), runtime, [Symbol.asyncDispose]: async () => {} };
   const log: string[] = [];
   const bodies = Array.from(
     { length: count },
@@ -90,14 +91,15 @@ test("if the leader loses the earlier batch, the later one does not commit what 
   });
   expect(await app.perform()).toEqual([101, 102, 103, 104, 105, 106]);
   expect(app.log).toContain("ran 3 -> 4");
-  expect(settled.mock.contexts.map(({ hasHeld }) => hasHeld)).toContain(false);
+  expect(settled.mock.contexts.map((each) => (each as PredictedCommit).hasHeld)).toContain(false);
   expect([await app.stored(), app.events]).toEqual([{ owner: "count", balance: 106 }, []]);
 });
 
 test("a commit is not predicted behind another entry, which would have to copy the table", async () => {
   const copies = vi.spyOn(RowIndex.prototype, "copyFrom");
   await using app = await onLeader(4, (nodes, call) => {
-    const write = (tx) => tx.table("accounts", Account).upsert({ owner: `other ${call}`, balance: 1 });
+    const write = (tx: TransactionContext) =>
+      tx.table("accounts", Account).upsert({ owner: `other ${call}`, balance: 1 });
     void nodes.node(app.leader).session().transact(write);
   });
   copies.mockClear();

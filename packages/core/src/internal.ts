@@ -60,6 +60,7 @@ export { completeRow, entryOf, type Found, keyOf, type TableReader } from "./eng
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
 export type { UndoPiece } from "./engine/undo/packed-undo.ts";
 export type { PlainValue, Value } from "./engine/value.ts";
+export { readFlatBatches } from "./ipc/flat-stream.ts";
 export { columnsWithLostTypes } from "./ipc/lost-types.ts";
 export { pooledCopy, unpooled } from "./ipc/pooled-bytes.ts";
 export { joinParts } from "./ipc/stream-writer.ts";

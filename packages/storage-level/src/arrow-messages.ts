@@ -13,13 +13,8 @@ import {
   RecordBatchReader,
   type Schema,
 } from "@khonsu/core/apache-arrow";
-import {
-  decodeStream,
-  type EncodedBatch,
-  encodeFlatBatch,
-  nameFields,
-  StreamWriter,
-} from "@khonsu/core/values";
+import { readFlatBatches } from "@khonsu/core/internal";
+import { type EncodedBatch, encodeFlatBatch, nameFields, StreamWriter } from "@khonsu/core/values";
 import { Buffer } from "./buffer.ts";
 
 /** Collects the messages of apache-arrow's writer. */
@@ -95,24 +90,12 @@ export function encodeStream(batch: RecordBatch): Encoded {
  * The batches of `count` record batch messages under `schema`, which is a schema message. Views of `content`.
  */
 export function decodeBatches(schema: Uint8Array, content: Uint8Array, count: number): RecordBatch[] {
-  return exactly(count, read([schema, content]));
+  if (!decodedSchemas.has(schema)) decodedSchemas.set(schema, decodeSchema(schema));
+  return exactly(count, readFlatBatches(decodedSchemas.get(schema)!, content) ?? read([schema, content]));
 }
 
-const END_MARK = Uint8Array.of(255, 255, 255, 255, 0, 0, 0, 0);
-
-/**
- * The batches of many contents, each one record batch message under `schema`. It is several times as fast as
- * `decodeBatches` for each of them.
- */
-export function decodeSingleBatches(schema: Uint8Array, contents: readonly Uint8Array[]): RecordBatch[] {
-  const decode = (some: readonly Uint8Array[]) => decodeStream(Buffer.concat([schema, ...some, END_MARK]));
-  // After the first one the schema is known, and the others are read by its template.
-  const batches = [
-    ...decode(contents.slice(0, 1)),
-    ...(contents.length > 1 ? decode(contents.slice(1)) : []),
-  ];
-  return exactly(contents.length, batches);
-}
+/** By message. Opening a reader costs more than a small batch. */
+const decodedSchemas = new WeakMap<Uint8Array, Schema>();
 
 /** The batches of `count` length-prefixed streams. Views of `content`. */
 export function decodeStreams(content: Uint8Array, count: number): RecordBatch[] {

@@ -78,7 +78,7 @@ export class DatabaseStorage implements Storage {
     if (this.#failure !== undefined) throw this.#failure;
     if (commits.length === 0) return;
     try {
-      const batch = new WriteBatch();
+      const batch = new WriteBatch(this.#database.isJournaled);
       const options = this.#batchOptions();
       const changes = foldGroup(commits);
       if (this.#merger.isDue) await this.#mergeDue(changes, batch);

@@ -25,7 +25,7 @@ export class RecordCounter {
     const { kind, batches, rows, pieces, bytes } = part;
     const schema = kind === SEGMENT_KIND.messages ? this.schemas.idOf(part.schema, batch) : 0;
     const header = { kind, timestamp, schema, batches, rows };
-    const value = encodeSegment(header, pieces, bytes);
+    const value = encodeSegment(header, pieces, bytes, batch);
     if (part.readBackBytes > 0)
       readBack(header, value.subarray(-part.readBackBytes), part.schema, this.schemas);
     return this.put(recordKey, value, { rows, schema }, batch);

@@ -8,6 +8,7 @@ import { writeVarint } from "@khonsu/core/internal";
 import { Buffer } from "./buffer.ts";
 import { checksumOf } from "./checksum.ts";
 import { VarintReader } from "./varint-reader.ts";
+import type { WriteBatch } from "./write-batch.ts";
 
 /**
  * The size of the header before the Arrow messages of a segment. A multiple of 8 lets Arrow read them in
@@ -80,8 +81,10 @@ export function encodeSegment(
   header: SegmentHeader,
   content: readonly Uint8Array[],
   contentBytes: number,
+  batch?: WriteBatch,
 ): Uint8Array {
-  const value = Buffer.allocUnsafe(SEGMENT_HEADER_BYTES + contentBytes);
+  const size = SEGMENT_HEADER_BYTES + contentBytes;
+  const value = batch?.allocate(size) ?? Buffer.allocUnsafe(size);
   setUint32(value, 4, header.kind);
   setUint64(value, 8, header.timestamp);
   setUint32(value, 16, header.schema);

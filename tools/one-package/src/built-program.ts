@@ -44,11 +44,14 @@ export async function builtProgram(folder: string, source: string): Promise<stri
   return join(target, main);
 }
 
+let openBuilds = 0;
+
 async function build(program: string, target: string, record: string): Promise<Build> {
   // Loading these two takes longer than running an up-to-date command.
   const [esbuild, { bundleOptions }] = await Promise.all([import("esbuild"), import("./bundle-options.ts")]);
   const begun = Date.now();
-  const { outputFiles, metafile } = await esbuild.build({
+  openBuilds++;
+  const building = esbuild.build({
     ...bundleOptions((source) => JSON.stringify(pathToFileURL(source).href)),
     entryPoints: [program],
     outdir: target,
@@ -58,8 +61,10 @@ async function build(program: string, target: string, record: string): Promise<B
     sourcesContent: false,
     write: false,
   });
-  // Its process would keep hundreds of megabytes for as long as a node runs.
-  await esbuild.stop();
+  // Its process would keep hundreds of megabytes for as long as a node runs. Builds share that process.
+  const { outputFiles, metafile } = await building.finally(() =>
+    --openBuilds === 0 ? esbuild.stop() : undefined,
+  );
   const sources = Object.keys(metafile.inputs).filter((file) => /^(apps|packages|tools)\//.test(file));
   const outputs = Object.entries(metafile.outputs);
   const [main] = outputs.find(

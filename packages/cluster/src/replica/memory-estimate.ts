@@ -168,7 +168,8 @@ function replacedBytes(
   const isDeclared = base.definition !== undefined;
   if (given === undefined || (!isDeclared && unindexedKeyOf(operation, base) !== undefined)) return 0;
   const table = tableBy(base.decode(), keyOf(base, given), "");
-  const store = table.store();
+  // A predicted commit may have changed the rows (TX-70), which is no reason to copy them.
+  const store = table.reader("").table.rows;
   if (store.sizedPositions.length === 0) return 0;
   let bytes = 0;
   for (const payload of payloads) {
@@ -179,7 +180,7 @@ function replacedBytes(
       const cells = changes?.[row++];
       if (key === null || (cells && store.sizedPositions.every((at) => cells[at] === undefined))) continue;
       const rowId = table.find(key, "");
-      if (rowId >= 0) bytes += store.heapBytesOf(rowId);
+      if (rowId >= 0 && store.has(rowId)) bytes += store.heapBytesOf(rowId);
     }
   }
   return bytes;

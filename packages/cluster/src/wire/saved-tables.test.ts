@@ -15,14 +15,16 @@ import { decodeCheckpoint } from "./checkpoint-codec.ts";
 import { stateHash } from "./state-hash.ts";
 
 const Item = rowType({ id: new Int32(), note: new Utf8() }, { key: "id" });
-const items = (ids, note) => Item.toBatch(ids.map((id) => ({ id, note })));
-const rowsAt = (machine, at = machine.clock) =>
-  toBatch(machine.versions.at("table", at).value.decode()).toArray().map(String);
+const items = (ids: number[], note: string) => Item.toBatch(ids.map((id) => ({ id, note })));
+const valueAt = ({ versions }: ShardStateMachine, at: number) =>
+  versions.at("table", at as CommitTimestamp)!.value!;
+const rowsAt = (machine: ShardStateMachine, at: number = machine.clock) =>
+  toBatch(valueAt(machine, at).decode()).toArray().map(String);
 
 afterEach(() => vi.restoreAllMocks());
 
 /** A table in two chunks, with commits that update, insert and delete its rows. */
-function busyLog(commits, version = SAVED_TABLES_VERSION) {
+function busyLog(commits: number, version = SAVED_TABLES_VERSION) {
   const log = new TableLog(version, { supportsTables: true });
   log.commit(put(items(range(0, 5000), "first")));
   const define = encodeTableChange(defineOf({ key: "id", indexes: { byNote: { on: ["note"] } } }));
@@ -46,18 +48,18 @@ test("TX-69: loading a checkpoint replays no commit, and all versions keep their
 
 test("TX-69: below its feature version a checkpoint has only chunks", () => {
   const { log } = busyLog(5, SAVED_TABLES_VERSION - 1);
-  expect(restored(log.machine).versions.newest("table").value.isDecoded).toBe(false);
+  expect(restored(log.machine).versions.newest("table")!.value!.isDecoded).toBe(false);
 });
 
 test("TX-68: only the newest undo records are objects, until an old snapshot needs more", async () => {
   const { log, start } = busyLog(200);
   const { versions } = log.machine;
-  const { log: undo } = log.value.table.revision.table;
+  const { log: undo } = log.value.table!.revision.table;
   expect(undo.size).toBeLessThan(1200);
   const read = { key: "table", keyColumn: "id", rows: [4100] };
-  await new KeyIndexes(systemRuntime).forReads([read], versions, start + 10);
+  await new KeyIndexes(systemRuntime).forReads([read], versions, (start + 10) as CommitTimestamp);
   expect(undo.size).toBeGreaterThan(7000);
-  expect(versions.at("table", start + 10).value.table.cellsAt(4100, "")).toEqual([4100, "n9"]);
+  expect(valueAt(log.machine, start + 10).table!.cellsAt(4100, "")).toEqual([4100, "n9"]);
 
   const more = () => range(0, 50).map((i) => log.commit(change(items(range(100, 140), `m${i}`))));
   more();
@@ -69,9 +71,9 @@ test("TX-68: only the newest undo records are objects, until an old snapshot nee
 });
 
 test.each([false, true])("TX-69: a dictionary keeps its values and order (ordered: %s)", (isOrdered) => {
-  const names = (ids, nameOf) => {
+  const names = (ids: number[], nameOf: (id: number) => string) => {
     const city = vectorFromArray(ids.map(nameOf), new Dictionary(new Utf8(), new Int8(), 0, isOrdered));
-    return new Table({ id: cities(ids).getChild("id"), city }).batches[0];
+    return new Table({ id: cities(ids).getChild("id")!, city }).batches[0]!;
   };
   const log = new TableLog(SAVED_TABLES_VERSION, { supportsTables: true });
   log.commit(put(names(range(0, 20), (id) => `city ${19 - id}`)));
@@ -87,12 +89,11 @@ test.each([false, true])("TX-69: a dictionary keeps its values and order (ordere
     );
     const copy = restored(log.machine);
     for (const at of range(start, log.machine.clock + 1)) {
-      const [mine, theirs] = [copy, log.machine].map(({ versions }) =>
-        toBatch(versions.at("table", at).value.decode()),
-      );
-      expect(mine.toArray().map(String)).toEqual(theirs.toArray().map(String));
-      const valuesOf = (batch) => [...batch.getChild("city").data[0].dictionary];
-      if (isOrdered) expect(valuesOf(mine)).toEqual(valuesOf(theirs));
+      expect(rowsAt(copy, at)).toEqual(rowsAt(log.machine, at));
+      const valuesIn = (machine: ShardStateMachine) => [
+        ...toBatch(valueAt(machine, at).decode()).getChild("city")!.data[0]!.dictionary!,
+      ];
+      if (isOrdered) expect(valuesIn(copy)).toEqual(valuesIn(log.machine));
     }
   }
 });
@@ -111,6 +112,6 @@ test("a stored checkpoint of format 8 with a saved table opens", () => {
   const { log, start } = busyLog(20);
   const stored = readFileSync(new URL("../../test/checkpoint-8-saved.br", import.meta.url));
   const machine = new ShardStateMachine(0, decodeCheckpoint([brotliDecompressSync(stored)]));
-  expect(machine.versions.newest("table").value.isDecoded).toBe(true);
+  expect(machine.versions.newest("table")!.value!.isDecoded).toBe(true);
   for (const at of [start + 20, start + 2]) expect(rowsAt(machine, at)).toEqual(rowsAt(log.machine, at));
 });

@@ -1,5 +1,5 @@
 /** Converts between the rows of a row type and the cells of a table. Columns match by name (TB-3). */
-import { DataType, DateUnit, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
+import { DataType, DateUnit, type Decimal, Field, Precision, type Schema, TimeUnit } from "apache-arrow";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import {
@@ -11,7 +11,7 @@ import {
 } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
-import { fromStored } from "../row-codec/column-types.ts";
+import { fromStored, isDecimalText } from "../row-codec/column-types.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { checkDigits } from "../row-codec/decimal-digits.ts";
 import { nullIn } from "../row-codec/row-binding.ts";
@@ -22,6 +22,7 @@ import { owned } from "../row-codec/value-codec.ts";
 import { conformColumn } from "../table/conform.ts";
 import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
+import { cellOfDecimal, decimalOfCell } from "./cells/decimal-text.ts";
 import { COMPILED_FROM_ROWS, Projection } from "./projection.ts";
 import type { Column } from "./rows/column.ts";
 import type { RowStore } from "./rows/row-store.ts";
@@ -66,7 +67,7 @@ export class CellBinding {
   readonly #keyNumbers: readonly number[];
   readonly #isKey: readonly boolean[];
   readonly #toKeyPart: readonly (((cell: Cell) => KeyValue) | undefined)[];
-  /** For each column of the row type, its field if it has a decimal. */
+  /** For each column of the row type, its field if it has a decimal whose digits nothing else checks. */
   readonly #decimals: readonly (Field | undefined)[];
   readonly #noCells: Cells;
   readonly #chosen: Projection[] = [];
@@ -98,7 +99,9 @@ export class CellBinding {
     const toTextKey = (key: unknown) =>
       typeof key === "string" && textKeyOf(key).isAscii ? key : toCell(key, "");
     this.#toPlainKey = !isPlainKey ? undefined : isText ? toTextKey : toCell;
-    this.#decimals = names.map((name) => type.decimals.find((field) => field.name === name));
+    this.#decimals = names.map((name, i) =>
+      isDecimalText(type.columnTypes[i]) ? undefined : type.decimals.find((field) => field.name === name),
+    );
     this.#noCells = fields.map(() => undefined);
     this.all = this.#projectionOf([...names.keys()]);
   }
@@ -374,7 +377,21 @@ function converterOf(type: SomeRowType, number: number, stored: Field | undefine
   if (!isPlain) toCell = (value, table) => toStoredCell(type.storedValue(number, value), table);
   else if (direct === TEXT) toCell = (value, table) => TEXT.toCell(value) ?? toStoredCell(value, table);
   else if (direct === INT32) toCell = (value, table) => INT32.toCell(value) ?? toStoredCell(value, table);
-  return { toCell, toValue, read };
+  const converter = { toCell, toValue, read };
+  const isSameType = stored === undefined || doesTypeFit(stored.type, field.type);
+  return isDecimalText(columnType) && isSameType
+    ? withShortDecimals(converter, values as Decimal)
+    : converter;
+}
+
+function withShortDecimals(general: CellConverter, { precision, scale }: Decimal): CellConverter {
+  const toValue = (cell: Cell) =>
+    (cell === null ? undefined : decimalOfCell(cell as string, scale)) ?? general.toValue(cell);
+  return {
+    toCell: (value, table) => cellOfDecimal(value, precision, scale) ?? general.toCell(value, table),
+    toValue,
+    read: (column, slot) => toValue(column.get(slot)),
+  };
 }
 
 function isNumber(type: DataType): boolean {

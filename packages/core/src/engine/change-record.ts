@@ -121,9 +121,10 @@ export function decodeCells(reader: ByteReader, columns: number): Cells {
 /** For a record from a disk. @throws RangeError if a column cannot hold its cell */
 export function checkCells({ types, schema }: RowStore, changes: readonly RowChange[]): void {
   for (const { cells = [] } of changes) {
-    const wrong = cells.findIndex(
-      (cell, i) => cell !== undefined && cell !== null && !types[i]!.accepts(cell),
-    );
-    if (wrong >= 0) throw new RangeError(`a change has a value that ${schema.fields[wrong]} cannot hold`);
+    for (let i = 0; i < cells.length; i++) {
+      const cell = cells[i];
+      if (cell !== undefined && cell !== null && !types[i]!.accepts(cell))
+        throw new RangeError(`a change has a value that ${schema.fields[i]} cannot hold`);
+    }
   }
 }

@@ -12,6 +12,7 @@ import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { gatherRows } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
+import { plainSize } from "../arrow/logical-size.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { isKhonsuError } from "../errors.ts";
@@ -33,7 +34,9 @@ import {
   isHeavyBatch,
   rowsOfBatch,
 } from "./batch-rows.ts";
+import { isNumeric } from "./cells/cell-types.ts";
 import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
+import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
 import type { Derivation, OldRow } from "./undo/table-history.ts";
@@ -48,6 +51,9 @@ import {
   tableBy,
   type Value,
 } from "./value.ts";
+
+/** Smaller batches are combined, since a table with many small chunks is slower to scan. */
+const SHARED_BYTES_MIN = 2 ** 19;
 
 export class Draft {
   value: Value | undefined;
@@ -79,7 +85,7 @@ export class Draft {
     if (value === undefined) this.value = rows;
     else if (keyColumn !== undefined)
       this.#upsert(this.#tableBy(keyColumn), batchOfContents(rows), keyColumn);
-    else if (value instanceof Table) this.#append(this.#tableBy(value.keyColumn), batchOfContents(rows));
+    else if (value instanceof Table) this.#appendAll(this.#tableBy(value.keyColumn), rows);
     else for (const chunk of batchesOfContents(rows)) this.#appendChunk(this.value as PlainValue, chunk);
   }
 
@@ -177,10 +183,29 @@ export class Draft {
     this.value = appendChunk(value, fitting, this.#name);
   }
 
+  /** Large batches of a load each start a chunk, so that their rows are not in memory twice. */
+  #appendAll(table: Table, rows: PlainValue): void {
+    const batches = batchesOfContents(rows);
+    if (batches.length === 1 || !areWorthSharing(batches, table)) {
+      this.#append(table, batchOfContents(rows));
+      return;
+    }
+    for (const batch of batches) {
+      table.rows.startChunk();
+      table.rows.append(conformAppended(table, batch));
+    }
+    table.appended();
+    this.#checkKeys(table);
+  }
+
   #append(table: Table, batch: RecordBatch): void {
     const fitting = conformAppended(table, batch);
     if (fitting.numRows === 0) return;
     this.#addColumns(table, fitting, !isBulk(fitting.numRows, table.numRows));
+    this.#checkKeys(table);
+  }
+
+  #checkKeys(table: Table): void {
     try {
       table.checkKeys();
     } catch (error) {
@@ -304,6 +329,16 @@ export function writtenColumnsOf({ table, schema, finalRows }: RowBuffer): Schem
       finalRows.some(({ cells }) => cells?.[position] !== undefined),
   );
   return positions.length === schema.fields.length ? schema : schema.selectAt(positions);
+}
+
+/** Gaps between the row ids would cost a table with consecutive integer keys its cheapest index. */
+function areWorthSharing(batches: readonly RecordBatch[], { primary, rows }: Table): boolean {
+  const { positions, width } = primary.layout;
+  if (rows.hasDictionaries || (width === 1 && isNumeric(rows.types[positions[0]!]!))) return false;
+  const numRows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
+  const bytes = batches.reduce((sum, batch) => sum + plainSize(batch), 0);
+  const hasIds = rows.nextRowId + numRows + CHUNK_ROWS * batches.length <= ROW_IDS_MAX;
+  return hasIds && isBulk(numRows, rows.numRows) && bytes >= SHARED_BYTES_MIN * batches.length;
 }
 
 function noteChanges(table: Table, changed: readonly OldRow[], hasNewOrder: boolean): void {

@@ -238,7 +238,12 @@ export class Table {
     const first = this.rows.nextRowId;
     this.rows.ordered = this.rows.orderedWith([batch]);
     this.rows.append(batch);
-    for (const index of this.indexes) if (!keepsIndexes || !index.addFrom(first)) index.clear();
+    this.appended(keepsIndexes ? first : undefined);
+  }
+
+  /** The end of `append`. @param first the id of the first new row, if the indexes are to be extended */
+  appended(first?: number): void {
+    for (const index of this.indexes) if (first === undefined || !index.addFrom(first)) index.clear();
     this.sizeBound = measureSize(this.rows);
   }
 

@@ -5,9 +5,10 @@
  *
  *     schema message | for each batch: metadata, body | end marker
  */
-import { Data, type DataType, type RecordBatch, Struct } from "apache-arrow";
+import { Data, type DataType, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
+import { memoize } from "../arrow/memoize.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { type FlatBatch, flatBatch, writeFlatBatch } from "./flat-batch.ts";
 import { bufferCount, type FlatLayout, type FlatSchema, flatSchemaOf } from "./flat-schema.ts";
@@ -62,10 +63,10 @@ const READ_MAX = 8;
 
 /** Caches `schema`, which apache-arrow has read from the first message of `stream`. */
 export function rememberSchema(stream: Uint8Array, schema: RecordBatch["schema"]): void {
-  const flat = flatSchemaOf(schema);
-  if (flat === undefined || !beginsWith(stream, flat.message)) return;
+  const flat = ownFlatSchemaOf(schema);
+  if (flat === null || !beginsWith(stream, flat.message)) return;
   if (read.some(({ message }) => beginsWith(stream, message))) return;
-  read.unshift({ message: flat.message, flat: { ...flat, schema, struct: new Struct(schema.fields) } });
+  read.unshift({ message: flat.message, flat });
   read.length = Math.min(read.length, READ_MAX);
 }
 
@@ -92,13 +93,34 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
   const { flat, empty } = read[0]!;
   if (empty?.stream.length === stream.length && beginsWith(stream, empty.stream))
     return [makeBatch(flat.schema, flat.struct, 0, [...empty.columns])];
+  const end = stream.length - PREFIX_BYTES;
+  return isEndOfStream(stream, end) ? batchesIn(flat, stream, flat.message.length, end) : undefined;
+}
+
+/** Like `readFlatStream`, for the messages of `encodeFlatBatch` with this schema. @internal */
+export function readFlatBatches(schema: Schema, messages: Uint8Array): RecordBatch[] | undefined {
+  const flat = ownFlatSchemaOf(schema);
+  return flat === null ? undefined : batchesIn(flat, messages, 0, messages.length);
+}
+
+/** Equal schemas share a `FlatSchema`, but batches that are read must have this very one. */
+const ownFlatSchemaOf = memoize((schema: Schema): FlatSchema | null => {
+  const flat = flatSchemaOf(schema);
+  return flat === undefined ? null : { ...flat, schema, struct: new Struct(schema.fields) };
+});
+
+function batchesIn(
+  flat: FlatSchema,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): RecordBatch[] | undefined {
   // A Node `Buffer` overrides `slice` with one that copies nothing.
-  const aligned = stream.byteOffset % 8 === 0 ? stream : Uint8Array.prototype.slice.call(stream);
+  const aligned = bytes.byteOffset % 8 === 0 ? bytes : Uint8Array.prototype.slice.call(bytes);
   const view = new DataView(aligned.buffer, aligned.byteOffset, aligned.byteLength);
-  const end = aligned.length - PREFIX_BYTES;
   const batches: RecordBatch[] = [];
   const numbers: number[] = [];
-  let at = flat.message.length;
+  let at = start;
   while (at < end) {
     if (!flat.metadata.read(aligned, view, at, numbers)) return undefined;
     const body = at + flat.metadata.bytes;
@@ -108,8 +130,7 @@ export function readFlatStream(stream: Uint8Array): RecordBatch[] | undefined {
     if (batch === undefined) return undefined;
     batches.push(batch);
   }
-  const isEnd = at === end && isEndOfStream(aligned, at);
-  return isEnd && batches.length > 0 ? batches : undefined;
+  return at === end && batches.length > 0 ? batches : undefined;
 }
 
 export function beginsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

@@ -110,7 +110,7 @@ export function decimal(precision: number, scale = 0): ColumnType<string> {
     const why = `precision must be from 1 to ${DECIMAL_DIGITS_MAX}, and scale from 0 to the precision`;
     throw new KhonsuError("KHONSU_INVALID_OPTION", `Cannot make decimal(${precision}, ${scale}): ${why}`);
   }
-  return {
+  const type: ColumnType<string> = {
     arrowType: new Decimal(scale, precision, 128),
     toStored: (value) => {
       const parts = typeof value === "string" ? /^([+-]?)(?=\.?\d)0*(\d*)(?:\.(\d*))?$/.exec(value) : null;
@@ -129,6 +129,16 @@ export function decimal(precision: number, scale = 0): ColumnType<string> {
       return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
     },
   };
+  // It is not enumerable, because a copy of the type may have other conversions.
+  return Object.defineProperty(type, DECIMAL_TEXT, { value: true });
+}
+
+/** An app may have its own copy of this package. */
+const DECIMAL_TEXT = Symbol.for("khonsu.decimalText");
+
+/** Whether it is a result of `decimal`, whose conversions the engine can shorten. @internal */
+export function isDecimalText(type: ColumnType | undefined): boolean {
+  return type !== undefined && Object.hasOwn(type, DECIMAL_TEXT);
 }
 
 /** An array of any length. */

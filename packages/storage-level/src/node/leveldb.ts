@@ -10,6 +10,7 @@ export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 
 /** How many bytes an iterator reads ahead while it scans the whole database. */
 const READ_AHEAD_BYTES = 2 ** 20;
+const READ_AHEAD_ENTRIES = 4096;
 
 /**
  * Larger batches are not chained: LevelDB frees its copy of a chained batch only when the garbage collector
@@ -27,9 +28,29 @@ export function plain(level: OpenLevel, pristine: boolean): LevelDatabase {
       if (options.sync) await flushDrive(level);
     },
     getMany: (keys) => level.getMany(keys),
-    iterator: (options) => level.iterator({ ...options, highWaterMarkBytes: READ_AHEAD_BYTES }),
+    iterator: (options) => entriesOf(level.iterator({ ...options, highWaterMarkBytes: READ_AHEAD_BYTES })),
     close: () => level.close(),
   };
+}
+
+type Entry = [key: Uint8Array, value: Uint8Array];
+
+/** LevelDB reads the next entries in another thread while the caller works on these. */
+async function* entriesOf(iterator: {
+  nextv(count: number): Promise<Entry[]>;
+  close(): Promise<void>;
+}): AsyncGenerator<Entry, void> {
+  let next = iterator.nextv(READ_AHEAD_ENTRIES);
+  try {
+    for (let entries = await next; entries.length > 0; entries = await next) {
+      next = iterator.nextv(READ_AHEAD_ENTRIES);
+      // The failure is reported if its turn comes.
+      next.catch(() => {});
+      for (const entry of entries) yield entry;
+    }
+  } finally {
+    await iterator.close();
+  }
 }
 
 /** A key that sorts after all record keys. */

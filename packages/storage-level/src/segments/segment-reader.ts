@@ -5,7 +5,7 @@
 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { assertRowsFit, type TableRow, toRecordBatch } from "@khonsu/core/values";
-import { decodeBatches, decodeSingleBatches, decodeStreams } from "../arrow-messages.ts";
+import { decodeBatches, decodeStreams } from "../arrow-messages.ts";
 import { corrupt, quoted } from "../failures.ts";
 import {
   decodeMissing,
@@ -78,30 +78,13 @@ export function decodeRows(
   schemas: SchemaMessages,
 ): { readonly rows: TableRow[]; readonly timestamp: number } {
   const rows: TableRow[] = [];
-  /** Rows under one schema, which are decoded together: opening a reader costs more than a row. */
-  const together = new Map<number, { readonly rowIds: number[]; readonly contents: Uint8Array[] }>();
   let timestamp = 0;
   for (const { number: rowId, recordKey, value } of records) {
     const name = `row ${rowId} of table ${quoted(key)}`;
     const header = headerOf(name, recordKey, value);
-    const content = value.subarray(SEGMENT_HEADER_BYTES);
+    const decode = () => decodeContent(header, value.subarray(SEGMENT_HEADER_BYTES), schemas)[0];
     timestamp = Math.max(timestamp, header.timestamp);
-    if (header.kind === SEGMENT_KIND.none) {
-      rows.push({ place: rowId, row: undefined });
-    } else if (header.kind === SEGMENT_KIND.streams) {
-      rows.push({ place: rowId, row: decoded(name, () => decodeContent(header, content, schemas)[0]) });
-    } else {
-      const known = together.get(header.schema) ?? { rowIds: [], contents: [] };
-      together.set(header.schema, known);
-      known.rowIds.push(rowId);
-      known.contents.push(content);
-    }
-  }
-  for (const [schema, { rowIds, contents }] of together) {
-    const batches = decoded(`rows of table ${quoted(key)}`, () =>
-      decodeSingleBatches(schemas.message(schema)!, contents),
-    );
-    for (const [i, rowId] of rowIds.entries()) rows.push({ place: rowId, row: batches[i] });
+    rows.push({ place: rowId, row: header.kind === SEGMENT_KIND.none ? undefined : decoded(name, decode) });
   }
   return { rows, timestamp };
 }

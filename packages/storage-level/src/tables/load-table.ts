@@ -39,7 +39,7 @@ export async function loadTable(source: TableSource, segments: Segments): Promis
   const chunks: TableChunk[] = [];
   const chunkTimestamps = new Map<number, number>();
   let timestamp = Math.max(segments.timestamp, header.timestamp);
-  for (const { number, recordKey, value } of hasChunks ? await recordsOf(source, TAG.chunk) : []) {
+  for await (const { number, recordKey, value } of hasChunks ? eachRecordOf(source, TAG.chunk) : []) {
     const { header, rows, missing } = decodeChunk(key, number, recordKey, value, schemas);
     schemas.checkWidths(rows);
     chunks.push({ number, rows, missing });
@@ -111,18 +111,25 @@ function applyChange(rows: RowStore, rowId: number, change: RowChange): void {
   const isInsert = change.rowId < 0;
   if (rows.has(rowId) === isInsert)
     throw new RangeError(isInsert ? `row ${rowId} already exists` : `there is no row ${rowId}`);
-  rows.restore(rowId, change.cells);
+  if (isInsert || change.cells === undefined) rows.restore(rowId, change.cells);
+  else rows.update(rowId, change.cells);
 }
 
-async function recordsOf(
-  { database, key, onBytes }: TableSource,
-  tag: typeof TAG.chunk | typeof TAG.row | typeof TAG.log,
-): Promise<RowRecord[]> {
+type TableTag = typeof TAG.chunk | typeof TAG.row | typeof TAG.log;
+
+async function recordsOf(source: TableSource, tag: TableTag): Promise<RowRecord[]> {
   const records: RowRecord[] = [];
+  for await (const record of eachRecordOf(source, tag)) records.push(record);
+  return records;
+}
+
+async function* eachRecordOf(
+  { database, key, onBytes }: TableSource,
+  tag: TableTag,
+): AsyncGenerator<RowRecord, void> {
   const range = { gte: numberedKey(tag, key, 0), lt: numberedKey(tag, key, NUMBER_MAX) };
   for await (const [recordKey, value] of database.iterator(range)) {
     onBytes(value.byteLength);
-    records.push({ number: parseNumberedKey(recordKey)!.number, recordKey, value });
+    yield { number: parseNumberedKey(recordKey)!.number, recordKey, value };
   }
-  return records;
 }

@@ -1,8 +1,8 @@
 /** Chooses the form of a column by its type. It also has those for dictionaries and other Arrow layouts. */
 import { type Data, DataType, type Dictionary, Vector } from "apache-arrow";
 import { isNullAt } from "../../arrow/bitmap.ts";
-import { type BufferArray, build, newArray } from "../../arrow/build-data.ts";
-import { type Cell, isAscii } from "../cells/cell.ts";
+import { asBytes, type BufferArray, build, newArray } from "../../arrow/build-data.ts";
+import { byteString, type Cell, isAscii } from "../cells/cell.ts";
 import { type CellType, dictionaryOf, isNumeric } from "../cells/cell-types.ts";
 import { Column, fixedColumn, PATCHES_MAX } from "./column.ts";
 import { emptyHeapColumn, HeapColumn, hasOffsets, NO_BYTES } from "./heap-column.ts";
@@ -117,6 +117,27 @@ class ArrowColumn extends ReadOnlyColumn {
   }
 }
 
+/** Decimals, UUIDs and other bytes of a fixed width. */
+class FixedBytesColumn extends ArrowColumn {
+  readonly #bytes: Uint8Array;
+  readonly #width: number;
+
+  constructor(type: CellType, data: Data) {
+    super(type, data);
+    this.#bytes = asBytes(data.values);
+    this.#width = data.stride * data.values.BYTES_PER_ELEMENT;
+    this.over(data);
+  }
+
+  override get(slot: number): Cell {
+    return this.isNull(slot) ? null : byteString(this.#bytes, slot * this.#width, (slot + 1) * this.#width);
+  }
+
+  override prefetch(slot: number): number {
+    return this.#bytes[slot * this.#width] ?? 0;
+  }
+}
+
 export function emptyColumn(type: CellType, capacity: number): Column {
   if (type.storage === "dictionary") return new DictionaryColumn(type, capacity);
   if (type.storage !== "bytes" && type.storage !== "encoded")
@@ -136,5 +157,6 @@ export function columnOver(type: CellType, data: Data): Column {
   }
   if (isNumeric(type) && !DataType.isBool(type.type))
     return fixedColumn(type, firstItems(values, length)).over(data);
-  return new ArrowColumn(type, data);
+  const hasFixedBytes = DataType.isDecimal(type.type) || DataType.isFixedSizeBinary(type.type);
+  return hasFixedBytes ? new FixedBytesColumn(type, data) : new ArrowColumn(type, data);
 }
