@@ -25,7 +25,7 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
     "ln -s /opt/khonsu/node_modules/.bin/khonsu /usr/local/bin/khonsu",
   ],
   "it needs PostgreSQL, and migrations.slow.test.ts loads a dump in its style": [
-    "pg_dump --schema-only --no-privileges shop | khonsu sql --dir data",
+    "pg_dump --schema-only --no-privileges shop | khonsu sql",
   ],
   "tools/other-programs/flight.py installs these packages": [
     "pip install adbc-driver-flightsql adbc-driver-manager pyarrow",

@@ -42,6 +42,16 @@ describe.for([
     );
   });
 
+  test("the arrays and bytes of a dump keep their values", async () => {
+    const query =
+      "select title, topics, hex(cover) as cover, hex(scans[1]) as scan from archive.books order by id";
+    expect((await output(query, "sql", "--format", "json")).map((line) => JSON.parse(line))).toEqual([
+      { title: "\\xdead", topics: ["sea", 'a "b", {c}', "it's", null, ""], cover: "DEAD", scan: "BEEF" },
+      { title: "{x}", topics: [], cover: "", scan: null },
+      { title: "Moss", topics: ["new", "not read"], cover: "0A0B", scan: null },
+    ]);
+  });
+
   test("files and scripts get the defaults, and obey the rules", async () => {
     await output("name\nPia\n", "put", "public/readers", "-", "--append");
     using files = new TemporaryDirectory("khonsu-migrations-");

@@ -5,6 +5,7 @@ import { columnsOfCondition, SQL_DEFAULT } from "@khonsu/core/tables";
 import { columnsOf } from "../tables/columns.ts";
 import { engineDefault } from "../tables/engine-default.ts";
 import { unsupported } from "../text/check-statement.ts";
+import { listText } from "../text/dump-literals.ts";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { tokensOf } from "../text/tokens.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
@@ -12,7 +13,6 @@ import type { ColumnDefault, ColumnDefinition } from "./definition.ts";
 import { dropKey, dropReferrers } from "./edit-constraints.ts";
 import { columnOf, evaluate, fieldsOf, isConstant } from "./evaluate.ts";
 import { invalid } from "./find-table.ts";
-import { listText } from "./parse/postgres-types.ts";
 import { newSequence, sequenceValue } from "./sequences.ts";
 import type { EditedColumn, TableEdit } from "./table-edit.ts";
 

@@ -6,6 +6,7 @@ import { toRecordBatch } from "@khonsu/core/values";
 import { writeBatches } from "@khonsu/files";
 import { printable } from "@khonsu/files/printable";
 import type { SqlDatabase, SqlSession, SqlTransaction } from "@khonsu/sql";
+import type { ColumnsOf } from "@khonsu/sql/internal";
 import type { ConnectionFlags, OutputFlags } from "../../commands/options.ts";
 import { CommandError } from "../../failure.ts";
 import type { Connection } from "../connection.ts";
@@ -40,11 +41,11 @@ export async function openShell(
 }
 
 type Transaction = SqlTransaction | NodeTransaction;
-type Lexer = Pick<typeof import("@khonsu/sql/internal"), "splitStatements" | "withoutComments">;
+type Lexer = typeof import("@khonsu/sql/internal");
 
 export class Shell implements AsyncDisposable {
   readonly split: Lexer["splitStatements"];
-  readonly #withoutComments: Lexer["withoutComments"];
+  readonly #lexer: Lexer;
   readonly #database: SqlDatabase;
   readonly #session: SqlSession;
   readonly #flags: SqlFlags;
@@ -64,7 +65,7 @@ export class Shell implements AsyncDisposable {
     this.#store = store;
     this.#connection = connection;
     this.split = lexer.splitStatements;
-    this.#withoutComments = lexer.withoutComments;
+    this.#lexer = lexer;
     this.#database = database;
     this.#session = database.openSession(flags);
     this.#flags = flags;
@@ -81,14 +82,21 @@ export class Shell implements AsyncDisposable {
     if (statements.length === 0) throw new CommandError("There is no statement to run");
     if (statements.length > 1 && this.#flags.output !== "-")
       throw new CommandError("A file takes the rows of one statement: leave out the others, or --output");
-    for (const statement of statements) await this.run(statement, values);
+    let columnsOf: ColumnsOf | undefined;
+    for (const statement of statements) {
+      await this.run(
+        columnsOf ? await this.#lexer.withDumpLiterals(statement, columnsOf) : statement,
+        values,
+      );
+      if (this.#lexer.announcesDump(statement)) columnsOf = (table) => this.#columnsOf(table);
+    }
     if (this.isInTransaction)
       throw new CommandError("The script ends without COMMIT: its changes are undone");
   }
 
   /** @throws CommandError */
   async run(statement: string, values?: readonly string[], signal?: AbortSignal): Promise<void> {
-    const words = this.#withoutComments(statement);
+    const words = this.#lexer.withoutComments(statement);
     try {
       if (BEGIN.test(words)) await this.#begin();
       else if (COMMIT.test(words)) await this.#end((transaction) => transaction.commit(), "committed");
@@ -144,6 +152,13 @@ export class Shell implements AsyncDisposable {
     for await (const batch of (await this.#outcome("SHOW TABLES", undefined, signal)).batches!)
       for (const { schema, name } of batch) tables.push({ schema, name });
     return tables;
+  }
+
+  async #columnsOf(table: string): ReturnType<ColumnsOf> {
+    const columns: { name: string; type: string }[] = [];
+    for await (const batch of (await this.#outcome(`DESCRIBE ${table}`, undefined, undefined)).batches!)
+      for (const { column_name: name, column_type: type } of batch) columns.push({ name, type });
+    return columns;
   }
 
   async #end(end: (transaction: Transaction) => Promise<void>, done: string): Promise<void> {

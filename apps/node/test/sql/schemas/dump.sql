@@ -27,7 +27,9 @@ CREATE TABLE archive.books (
     id bigint NOT NULL,
     title character varying(200) NOT NULL,
     topics text[] DEFAULT '{new,"not read"}'::text[],
-    details jsonb DEFAULT '{"copies": 1}'::jsonb
+    details jsonb DEFAULT '{"copies": 1}'::jsonb,
+    cover bytea DEFAULT '\x0a0b'::bytea,
+    scans bytea[]
 );
 ALTER TABLE archive.books OWNER TO librarian;
 COMMENT ON COLUMN archive.books.title IS 'As printed; not translated';
@@ -67,7 +69,10 @@ ALTER TABLE public.readers_id_seq OWNER TO librarian;
 ALTER SEQUENCE public.readers_id_seq OWNED BY public.readers.id;
 ALTER TABLE ONLY public.readers ALTER COLUMN id SET DEFAULT nextval('public.readers_id_seq'::regclass);
 
-INSERT INTO archive.books OVERRIDING SYSTEM VALUE VALUES (500, 'Tides', NULL, '{}');
+INSERT INTO archive.books OVERRIDING SYSTEM VALUE VALUES (500, 'Tides', NULL, '{}', '\x', NULL);
+INSERT INTO archive.books (cover, title, id, topics, scans) VALUES
+	('\xdead', '\xdead', 1, '{sea,"a \"b\", {c}",it''s,NULL,""}', '{"\\xbeef"}'),
+	('\x', '{x}', 2, '{}', NULL);
 INSERT INTO public.loans VALUES (7, 500, 'out', 1.50, '2027-02-01');
 INSERT INTO public.readers VALUES (7, 'Noor', '0e3b6c52-9d0a-4f57-8d53-3f1c6a2b7e10', '2026-05-01 08:00:00.25+00');
 SELECT pg_catalog.setval('archive.books_id_seq', 500, true);

@@ -51,11 +51,3 @@ function editsAt(tokens: readonly Token[], at: number): readonly Edit[] {
   if (!isSymbol(after, ",") || !(Number(scale?.text) > WIDE_SCALE_MAX)) return [narrower];
   return [narrower, { start: scale!.start, end: scale!.end, text: String(WIDE_SCALE_MAX) }];
 }
-
-/** Turns PostgreSQL's text of an array, such as `{a,"b c"}`, into the engine's text of a list. */
-export function listText(array: string): string {
-  return array.replace(/"(?:[^"\\]|\\.)*"|[{}]|[^{},"\s](?:[^{},"]*[^{},"\s])?/gs, (part) => {
-    if (part === "{" || part === "}") return part === "{" ? "[" : "]";
-    return part.startsWith('"') || /^null$/i.test(part) ? part : `"${part}"`;
-  });
-}
