@@ -6,7 +6,7 @@ import { ownSchema } from "@khonsu/core/values";
 import { hasHiddenKey, visibleIndexes } from "./hidden-key.ts";
 import { summariesOf } from "./listing.ts";
 import { mapInSlices } from "./many-keys.ts";
-import { nameOf, type TableName } from "./names.ts";
+import { nameOf } from "./names.ts";
 import { keyNameOf } from "./rule-text.ts";
 
 /** Schema metadata of a table that CREATE TABLE made without a key. No key is inferred for it. */
@@ -56,7 +56,12 @@ export interface SqlForeignKey {
   readonly name: string;
   readonly columns: readonly string[];
   /** The referenced table, with the name and the columns of its key or unique index. */
-  readonly parent: TableName & { readonly keyName: string; readonly columns: readonly string[] };
+  readonly parent: {
+    readonly schema: string;
+    readonly name: string;
+    readonly keyName: string;
+    readonly columns: readonly string[];
+  };
   readonly onDelete: "restrict" | "cascade" | "set null";
   readonly onUpdate: "restrict" | "cascade";
 }
