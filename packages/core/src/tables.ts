@@ -22,8 +22,9 @@ export { checkRow } from "./row-api/keyed-table.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export { needsRules, type RuleKeeper, ruledTransactionOf, verifyReferences } from "./row-api/rule-keeper.ts";
-export type { TableAccess, TableSource } from "./row-api/table-access.ts";
+export type { TableAccess } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
+export type { TableSource } from "./row-api/table-source.ts";
 export {
   type ListOptions,
   type LoadOptions,

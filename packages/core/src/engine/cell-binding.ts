@@ -151,10 +151,21 @@ export class CellBinding {
   cellsOfGiven(row: object, table: string, mayOmit: readonly boolean[]): Cells {
     const names = this.#names;
     const cells = this.#noCells.slice();
-    this.type.checkNames(row);
-    for (let number = 0; number < names.length; number++) {
-      const value = (row as Row)[names[number]!];
-      if (value !== undefined || !mayOmit[number]) this.#convert(cells, number, value, table);
+    let next = 0;
+    // As above, for properties that are in the order of the columns.
+    for (const name in row) {
+      while (name !== names[next] && mayOmit[next] === true && !(names[next]! in row)) next++;
+      if (name !== names[next]) {
+        this.type.checkNames(row);
+        break;
+      }
+      const value = (row as Row)[name];
+      if (value !== undefined || !mayOmit[next]) this.#convert(cells, next, value, table);
+      next++;
+    }
+    for (; next < names.length; next++) {
+      const value = (row as Row)[names[next]!];
+      if (value !== undefined || !mayOmit[next]) this.#convert(cells, next, value, table);
     }
     return cells;
   }

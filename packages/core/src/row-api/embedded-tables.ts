@@ -26,8 +26,8 @@ import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
 import type { RuleKeeper } from "./rule-keeper.ts";
-import type { TableSource } from "./table-access.ts";
 import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
+import type { TableSource } from "./table-source.ts";
 
 export const EMBEDDED_TABLES: TableSource<TransactionState> = {
   open: OpenTable.of,

@@ -43,8 +43,9 @@ import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
 import { columnsIn } from "./range-query.ts";
 import type { RuleKeeper } from "./rule-keeper.ts";
-import type { TableAccess, TableSource, UsableState } from "./table-access.ts";
+import type { TableAccess, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
+import type { TableSource } from "./table-source.ts";
 
 /** An index of a table in an embedded store. */
 export interface TableIndex<R extends object, V extends IndexValues = Unchecked> extends IndexContext<R, V> {
@@ -176,7 +177,7 @@ export class KeyedTable<
     const { table } = open;
     const binding = this.#bind(open);
     if (this.#addsByRules(open, binding))
-      return this.#rules().insert(table, binding, row, this.#policy) as Inserted<K, Key, X>;
+      return this.#rules().insert(open, binding, row, this.#policy) as Inserted<K, Key, X>;
     const pending = this.#pendingOf(open, binding, row);
     if (open.find(pending.key!, true) !== undefined)
       throw constraintViolated(

@@ -12,6 +12,7 @@ import { type AlterOptions, type Define, sqlDefaultsOf } from "../table/table-ch
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 /** @internal */
@@ -32,7 +33,7 @@ export interface BatchChanges {
  */
 export interface RuleKeeper {
   /** Returns the key if one of its columns has a default. */
-  insert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown>;
+  insert(open: TableAccess, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown>;
   upsert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<void>;
   update(
     table: Table,

@@ -1,17 +1,11 @@
-/** What `KeyedTable` needs from a kind of store. The embedded store and the client of a cluster supply it. */
-import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
-import type { TableRules } from "../row-codec/rules.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
-import type { Define } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { HeapGuard } from "./heap-use.ts";
-import type { RuleKeeper } from "./rule-keeper.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 /**
  * A table as one transaction sees it by one key. Reads include its own writes, and are recorded.
@@ -55,21 +49,4 @@ export interface TableAccess {
 export interface UsableState {
   checkUsable(scope: number): void;
   checkWritable(scope: number): void;
-}
-
-/**
- * The tables of a kind of store. The functions take the transaction, so that it needs no further object.
- *
- * @internal
- */
-export interface TableSource<S extends UsableState = UsableState> {
-  /** @param schema the columns of the table if the key is absent */
-  open(state: S, name: string, keyColumn: string, schema: Schema): TableAccess;
-  /** Undefined unless the table is declared. */
-  declared(state: S, name: string): TableMetadata | undefined;
-  /** @param rules those of the row type */
-  define(state: S, name: string, change: Define, rules: TableRules | undefined): void;
-  rules(state: S): RuleKeeper;
-  /** All rows; undefined if the key is absent. */
-  batches(state: S, scope: number, name: string): readonly RecordBatch[] | undefined;
 }

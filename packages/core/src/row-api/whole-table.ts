@@ -17,8 +17,9 @@ import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { ScopedState } from "../transaction/transaction-state.ts";
 import { KeyedTable, rowPolicy } from "./keyed-table.ts";
-import type { TableAccess, TableSource } from "./table-access.ts";
+import type { TableAccess } from "./table-access.ts";
 import { metadataOf, rowTypeOf } from "./table-metadata.ts";
+import type { TableSource } from "./table-source.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
 

@@ -15,11 +15,11 @@ export type SequenceFiller = Extract<Filler, { sequence: Sequence }>;
 /** @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if the column cannot hold the value */
 export function withinRange(
   table: RuledTable,
-  { position, sequence }: SequenceFiller,
+  { position, sequence, cellType }: SequenceFiller,
   value: number,
 ): number {
+  if (Number.isSafeInteger(value) && cellType.accepts(value)) return value;
   const { type } = table.schema.fields[position]!;
-  if (Number.isSafeInteger(value) && cellTypeOf(type).accepts(value)) return value;
   const what = `the sequence of the column ${JSON.stringify(sequence.column)} of ${JSON.stringify(table.name)}`;
   throw new KhonsuError(
     "KHONSU_CONSTRAINT_VIOLATED",

@@ -59,12 +59,11 @@ export class Obligations {
 
   /**
    * Whether nothing is left to verify. An embedded store looks up the parents of a few rows here, which is
-   * cheaper than a flow. Every other case is left to `verify`.
+   * cheaper than a flow. Every other case is left to `verify`. The references must be unchanged.
    */
   verifyAtOnce(): boolean {
     const open = this.#open;
     const store = this.#store;
-    if (open.length === 0) return true;
     if (!store.isLocal || open.length > AT_ONCE_MAX || store.writes.savepoints > 0) return false;
     while (open.length > 0 && hasLocalParent(store, open[open.length - 1]!)) open.pop();
     return open.length === 0;
@@ -115,10 +114,8 @@ function combined(obligations: readonly Obligation[]): Obligation[] {
   );
 }
 
-function hasLocalParent(store: RuleStore, { child, reference, values }: Obligation): boolean {
+function hasLocalParent(store: RuleStore, { reference, values }: Obligation): boolean {
   if (values.length !== 1) return false;
-  const { definition } = (store.metadata(child) as TableMetadata | undefined) ?? {};
-  if (definition?.rules?.references.includes(reference) !== true) return false;
   const metadata = store.metadata(reference.table) as TableMetadata | undefined;
   if (metadata?.definition === undefined) return false;
   const parent = RuledTable.of(reference.table, metadata.schema, metadata.definition);

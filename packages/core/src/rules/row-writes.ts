@@ -30,6 +30,8 @@ export interface RowWrite {
 /**
  * Adds a row, with defaults for the cells that it lacks. Returns its cells.
  *
+ * @param given receives the defaults
+ * @param open saves opening the table of an embedded store again
  * @param isInsert false if the caller has found that no row has its key, and the commit checks unique indexes
  */
 export function addRow(
@@ -37,8 +39,9 @@ export function addRow(
   given: Cells,
   fillers: readonly Filler[],
   isInsert: boolean,
+  open?: TableAccess,
 ): MaybePromise<Cells> {
-  const cells = given.slice() as (Cell | undefined)[];
+  const cells = given as (Cell | undefined)[];
   let inKey: SequenceFiller | undefined;
   let others: readonly SequenceFiller[] = NONE;
   for (let i = 0; i < fillers.length; i++) {
@@ -49,7 +52,7 @@ export function addRow(
     else if (inKey === undefined && write.table.primary.positions.includes(position)) inKey = filler;
     else others = appended(others, filler);
   }
-  const row: NewRow = { write, cells, inKey, isInsert };
+  const row: NewRow = { write, cells, inKey, isInsert, open };
   return others.length === 0 ? addFrom(row, inKey?.sequence.start) : run(addAfterDrawing(row, others));
 }
 
@@ -60,6 +63,7 @@ interface NewRow {
   /** The sequence of a key column that has no value yet. */
   readonly inKey: SequenceFiller | undefined;
   readonly isInsert: boolean;
+  readonly open: TableAccess | undefined;
 }
 
 function* addAfterDrawing(row: NewRow, fillers: readonly SequenceFiller[]): Flow<Cells> {
@@ -74,12 +78,13 @@ function addFrom(row: NewRow, least: number | undefined): MaybePromise<Cells> {
 }
 
 function addWith(row: NewRow, drawn: number | undefined): MaybePromise<Cells> {
-  const { write, cells, inKey, isInsert } = row;
+  const { write, cells, inKey, open } = row;
   const { store, table } = write;
   if (inKey !== undefined) cells[inKey.position] = withinRange(table, inKey, drawn!);
   checkComplete(table, cells);
   table.check(cells);
-  const adding = store.use(table, (open) => tryAdding(write, open, cells, isInsert));
+  const adding =
+    open?.isCurrent === true ? tryAdding(row, open) : store.use(table, tryAdding.bind(undefined, row));
   return adding instanceof Promise ? adding.then(endAdding.bind(undefined, row)) : endAdding(row, adding);
 }
 
@@ -105,7 +110,7 @@ function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells:
 }
 
 /** Returns false if the key is taken. */
-function tryAdding(write: RowWrite, open: TableAccess, cells: Cells, isInsert: boolean): boolean {
+function tryAdding({ write, cells, isInsert }: NewRow, open: TableAccess): boolean {
   const row = pendingRow(write, write.table.primary.keyOf(cells)!, cells);
   if (isInsert) {
     if (open.find(row.key!, true) !== undefined) return false;

@@ -3,6 +3,7 @@ import { DataType, type Field, type RecordBatch, type Schema } from "apache-arro
 import { sameSchema } from "../arrow/same-schema.ts";
 import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { CellType } from "../engine/cells/flat-cells.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { tableLayoutOf } from "../engine/table-layout.ts";
 import { KhonsuError } from "../errors.ts";
@@ -27,7 +28,7 @@ export type Sequence = Extract<ColumnDefault, { kind: "sequence" }>;
 export type Filler = { readonly position: number } & (
   | { readonly make: () => Cell; readonly sequence?: undefined }
   /** `isNew`: the stored rows lack the column, so no value is taken. */
-  | { readonly sequence: Sequence; readonly isNew?: boolean }
+  | { readonly sequence: Sequence; readonly cellType: CellType; readonly isNew?: boolean }
 );
 
 /** The columns of a reference in one of its tables, and the index that begins with them. */
@@ -50,7 +51,8 @@ interface TypeDefaults {
   readonly hasKeyDefault: boolean;
 }
 
-const known = new WeakMap<TableDefinition, Map<string, RuledTable>>();
+/** Few tables share a definition, so `last` usually saves the second lookup. */
+const known = new WeakMap<TableDefinition, { last: RuledTable; byName: Map<string, RuledTable> }>();
 
 /** @internal */
 export class RuledTable {
@@ -77,11 +79,12 @@ export class RuledTable {
 
   /** @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if a rule does not suit the columns */
   static of(name: string, schema: Schema, definition: TableDefinition): RuledTable {
-    const table = known.get(definition)?.get(name);
-    if (table !== undefined && sameSchema(table.schema, schema)) return table;
-    const made = new RuledTable(name, schema, definition);
-    known.set(definition, (known.get(definition) ?? new Map()).set(name, made));
-    return made;
+    const tables = known.get(definition);
+    const table = tables?.last.name === name ? tables.last : tables?.byName.get(name);
+    if (table !== undefined && (table.schema === schema || sameSchema(table.schema, schema))) return table;
+    const last = new RuledTable(name, schema, definition);
+    known.set(definition, { last, byName: (tables?.byName ?? new Map()).set(name, last) });
+    return last;
   }
 
   private constructor(name: string, schema: Schema, definition: TableDefinition) {
@@ -240,7 +243,10 @@ export class RuledTable {
     const position = this.schema.names.indexOf(by.column);
     const field = this.schema.fields[position];
     if (field === undefined) return undefined;
-    if (by.kind === "sequence") return DataType.isInt(field.type) ? { position, sequence: by } : undefined;
+    if (by.kind === "sequence")
+      return DataType.isInt(field.type)
+        ? { position, sequence: by, cellType: cellTypeOf(field.type) }
+        : undefined;
     const make = generatorOf(field, by);
     return make && { position, make };
   }

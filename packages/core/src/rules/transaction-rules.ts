@@ -10,6 +10,7 @@ import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import type { BatchChanges, RuleKeeper } from "../row-api/rule-keeper.ts";
+import type { TableAccess } from "../row-api/table-access.ts";
 import { NO_RULES, type TableRules } from "../row-codec/rules.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define } from "../table/table-change.ts";
@@ -37,18 +38,26 @@ import {
 export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKeeper {
   readonly store: S;
   readonly #obligations: Obligations;
+  /** If so, no reference has changed since its obligations were added. */
+  #hasOnlyRowWrites = true;
 
   constructor(store: S) {
     this.store = store;
     this.#obligations = new Obligations(store);
   }
 
-  insert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown> {
+  insert(
+    open: TableAccess,
+    binding: CellBinding,
+    row: object,
+    policy: ConflictPolicy,
+  ): MaybePromise<unknown> {
+    const { table } = open;
     const write = this.#rowWrite(table, binding, policy, undefined);
     const { fillers, mayOmit, hasKeyDefault } = write.table.defaultsFor(binding.type);
     const cells = binding.cellsOfGiven(row, table.name, mayOmit);
     try {
-      const added = addRow(write, cells, fillers, true);
+      const added = addRow(write, cells, fillers, true, this.store.isLocal ? open : undefined);
       if (added instanceof Promise)
         return keyOnceAdded(this.#noting(table.name, added), binding, hasKeyDefault);
       return hasKeyDefault ? binding.givenKeyOf(added) : undefined;
@@ -155,7 +164,8 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
 
   verify(skipsDeferred: boolean): MaybePromise<void> {
     const obligations = this.#obligations;
-    return obligations.verifyAtOnce() ? undefined : run(obligations.verify(0, skipsDeferred));
+    const isVerified = obligations.size === 0 || (this.#hasOnlyRowWrites && obligations.verifyAtOnce());
+    return isVerified ? undefined : run(obligations.verify(0, skipsDeferred));
   }
 
   verifyRestored(name: string): MaybePromise<void> {
@@ -232,6 +242,7 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
   }
 
   #atomically<T>(name: string, flow: Flow<T>): MaybePromise<T> {
+    this.#hasOnlyRowWrites = false;
     return this.#run(name, atomically(this.store, flow));
   }
 
