@@ -5,6 +5,7 @@ import { Int32 } from "apache-arrow";
 import { afterAll, expect, test } from "vitest";
 import { clientOf } from "../src/client/embedded-store.ts";
 import { backUp, restore } from "../src/client/transfer/backup.ts";
+import { exportToFile } from "../src/client/transfer/export-file.ts";
 import { createProgress } from "../src/progress.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 
@@ -79,4 +80,11 @@ test("a restore that replaces a parent keeps the target's referrers, and names t
   expect(rules!.referrers.toSorted()).toEqual(["bookings", "gifts", "prizes"]);
   await db.transact(addShow(2));
   await expect(db.transact((tx) => tx.table("shows", Show).delete(2))).rejects.toMatchObject(VIOLATED);
+});
+
+test("an export to one file leaves out the marks of the sequences", async () => {
+  const db = await Khonsu.open();
+  await db.transact((tx) => tx.table("only", rowType({ id: serial() }, { key: "id" })).insert({}));
+  const exported = await exportToFile(clientOf(db), join(directory.path, "all.csv"), {} as never, quiet);
+  expect(exported).toMatchObject({ keys: 1, rows: 1 });
 });

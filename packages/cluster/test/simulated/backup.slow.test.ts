@@ -82,8 +82,8 @@ describe("a backup", () => {
     const commit = target.transact.bind(target);
     target.transact = ((body: never, options: never) => {
       sizes.push(0);
-      // The large value is committed, and the response is lost.
-      if (sizes.length === 2) return commit(body, options).then(() => Promise.reject(new Error("in doubt")));
+      // The large value is committed, and the response is lost. Its upload has looked for rules before.
+      if (sizes.length === 3) return commit(body, options).then(() => Promise.reject(new Error("in doubt")));
       return commit(body, options);
     }) as typeof target.transact;
     await expect(other.runtime.settle(restore(target, () => chunked(bytes)))).rejects.toThrow("in doubt");

@@ -1,3 +1,4 @@
+/** What `KeyedTable` needs from a kind of store. The embedded store and the client of a cluster supply it. */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
