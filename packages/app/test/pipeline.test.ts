@@ -5,6 +5,7 @@ import { PredictedCommit } from "../../cluster/src/replica/predicted-commit.ts";
 import { stateHash } from "../../cluster/src/wire/state-hash.ts";
 import { RowIndex } from "../../core/src/engine/indexes/row-index.ts";
 import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
+import { AloneRunner } from "../src/execution/alone.ts";
 import { Account, add, type Body, bank } from "./bank.ts";
 import { resultsOf, start } from "./stores.ts";
 
@@ -24,6 +25,7 @@ async function onLeader(count: number, during: (cluster: TestCluster, call: numb
       async (context) => {
         during(nodes, i);
         context.tx.onCommit(() => log.push(`committed ${i}`));
+        await context.tables.accounts.get(`absent ${i}`);
         const result = await add(context, "count", 1);
         log.push(`ran ${i} -> ${result}`);
         return result;
@@ -48,7 +50,7 @@ async function onLeader(count: number, during: (cluster: TestCluster, call: numb
         .session()
         .transact((tx) => tx.table("accounts", Account).get("count")),
     );
-  return { nodes, leader, log, events, perform, stored, [Symbol.asyncDispose]: close };
+  return { nodes, leader, log, events, ann, perform, stored, [Symbol.asyncDispose]: close };
 }
 
 test("a batch reads the writes of the one before it, before that is decided, and commits after it", async () => {
@@ -93,6 +95,26 @@ test("if the leader loses the earlier batch, the later one does not commit what 
   expect(app.log).toContain("ran 3 -> 4");
   expect(settled.mock.contexts.map((each) => (each as PredictedCommit).hasHeld)).toContain(false);
   expect([await app.stored(), app.events]).toEqual([{ owner: "count", balance: 106 }, []]);
+});
+
+test("a call that meets a failed prediction stays in the batches", async () => {
+  let isCut = false;
+  const alone = vi.spyOn(AloneRunner.prototype, "run");
+  await using app = await onLeader(4, (nodes, call) => {
+    if (call !== 1 || isCut) return;
+    isCut = true;
+    nodes.isolate(app.leader);
+    const other = nodes.node((app.leader % 3) + 1).session();
+    nodes.runtime.schedule(1500, async () => {
+      await other.transact((tx) => tx.table("accounts", Account).upsert({ owner: "other", balance: 0 }));
+      nodes.heal();
+    });
+  });
+  const { runtime } = app.nodes;
+  const calls = [0, 1, 2].map((i) => app.ann.perform(i));
+  await runtime.elapse(100);
+  expect(await runtime.settle(Promise.all([...calls, app.ann.perform(3)]))).toEqual([1, 2, 3, 4]);
+  expect(alone).not.toHaveBeenCalled();
 });
 
 test("a commit is not predicted behind another entry, which would have to copy the table", async () => {

@@ -23,6 +23,13 @@ export interface BatchedCall extends Call {
   isEvicted: boolean;
 }
 
+/** An attempt that is committing, and whose result the store lets the next batch read. */
+export interface PredictedAttempt {
+  readonly attempt: BatchAttempt;
+  /** For the option `after` of `transact`. */
+  readonly prediction: { readonly hasHeld: boolean | undefined };
+}
+
 export class BatchAttempt {
   readonly tx: TransactionContext;
   /**
@@ -35,12 +42,15 @@ export class BatchAttempt {
   isFull = false;
   readonly #environment: Environment;
   readonly #outcomes: BatchOutcomes;
+  readonly #prediction: PredictedAttempt["prediction"] | undefined;
   #time: BatchTime | undefined = undefined;
   #bytes = 0;
 
-  /** @param before a finished attempt, without whose commit this one does not commit */
-  constructor(tx: TransactionContext, log: OutcomeLog, before?: BatchAttempt) {
+  /** @param after a finished attempt, without whose commit this one does not commit */
+  constructor(tx: TransactionContext, log: OutcomeLog, after?: PredictedAttempt) {
+    const before = after?.attempt;
     this.tx = tx;
+    this.#prediction = after?.prediction;
     this.follows = before === undefined ? [this.replies] : [this.replies, before.replies];
     this.#environment = log.environment;
     this.#outcomes = new BatchOutcomes(log, tx, before === undefined ? undefined : before.#outcomes);
@@ -77,6 +87,11 @@ export class BatchAttempt {
         const scope = new CallScope(environment);
         tx.savepoint(SAVEPOINT);
         const end = await scope.run(call, batchedTransaction(tx, scope, call.name));
+        // TX-70: its reads have failed through no fault of its own, and so will the commit.
+        if (end.kind === "evicted" && this.#prediction?.hasHeld === false) {
+          this.isFull = true;
+          return;
+        }
         call.isEvicted = end.kind === "evicted" || end.kind === "stalled";
         if (end.kind === "stalled") throw STALLED;
         if (end.kind === "stuck") throw STUCK;

@@ -236,7 +236,7 @@ export class MutationQueue {
     let calls = this.#withoutExpired(offered);
     let onlyReserves = calls.every(({ isEvicted }) => isEvicted);
     let replies: (string | undefined)[] = [];
-    let before = previous?.attempt;
+    let before = previous;
     // After a timeout the body may still be running.
     let isOver = false;
     const body = async (tx: TransactionContext) => {

@@ -1,16 +1,9 @@
 /** A batch until all of its calls are answered or queued again, as the next batch sees it. */
-import type { BatchAttempt } from "./batch.ts";
+import type { BatchAttempt, PredictedAttempt } from "./batch.ts";
 
 /** A transaction of a session in a node (TX-70). */
 interface Predictable {
-  predictCommit?(): object | undefined;
-}
-
-/** An attempt that is committing, and whose result the store lets the next batch read. */
-export interface PredictedAttempt {
-  readonly attempt: BatchAttempt;
-  /** For the option `after` of `transact`. */
-  readonly prediction: object;
+  predictCommit?(): PredictedAttempt["prediction"] | undefined;
 }
 
 export interface PreviousBatch extends PredictedAttempt {

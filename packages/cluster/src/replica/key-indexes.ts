@@ -26,6 +26,11 @@ import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
 
+/** A commit, or a validation of reads. */
+type Examined = Pick<ShardTransaction, "guards" | "rows" | "snapshot"> & {
+  readonly writes?: readonly Write[];
+};
+
 /** @internal */
 export class KeyIndexes {
   readonly #runtime: Runtime;
@@ -51,32 +56,40 @@ export class KeyIndexes {
     for (const read of reads) {
       const value = versions.at(read.key, at)?.value;
       if (isLarge(value)) waiting = both(waiting, this.#forRead(value, read));
-      waiting = both(waiting, this.#forUndo(read.key, value));
+      waiting = both(waiting, this.#forUndo(read.key, value?.table?.revision));
     }
     return waiting;
   }
 
   /** Resolves once the undo logs of a transaction's tables reach back to its snapshot (TX-68). */
   forSnapshot(
-    { rows, snapshot, writes }: ShardTransaction,
+    { guards, rows, snapshot, writes = NO_ITEMS }: Examined,
     versions: Versions,
   ): Promise<unknown> | undefined {
     if (snapshot >= versions.lastInstalled || snapshot < versions.gcThreshold) return undefined;
     let waiting: Promise<unknown> | undefined;
     let last: string | undefined;
     for (const { key } of rows ?? NO_ITEMS) {
-      if (key !== last) waiting = both(waiting, this.#forUndo(key, versions.valueFrom(key, snapshot)));
+      if (key !== last) waiting = both(waiting, this.#forChanges(key, versions, snapshot));
       last = key;
     }
+    for (const { key, ranges, since } of guards ?? NO_ITEMS)
+      if (ranges.length > 0 && since === undefined)
+        waiting = both(waiting, this.#forChanges(key, versions, snapshot));
     for (const { key, operation } of writes) {
       if (operation.kind === "rows" && operation.steps.some(({ baseline }) => baseline !== undefined))
-        waiting = both(waiting, this.#forUndo(key, versions.valueFrom(key, snapshot)));
+        waiting = both(waiting, this.#forChanges(key, versions, snapshot));
     }
     return waiting;
   }
 
-  #forUndo(key: string, value: ShardValue | undefined): Promise<void> | undefined {
-    const revision = value?.table?.revision;
+  #forChanges(key: string, versions: Versions, since: CommitTimestamp): Promise<void> | undefined {
+    let last: Promise<void> | undefined;
+    for (const revision of versions.packedSince(key, since)) last = this.#forUndo(key, revision);
+    return last;
+  }
+
+  #forUndo(key: string, revision: Rows["revision"] | undefined): Promise<void> | undefined {
     if (revision?.isPacked !== true) return undefined;
     // One request after another, because the later ones mostly find their records unpacked.
     const unpack = () => inSlices(this.#runtime, revision.unpacking()).catch(() => {});

@@ -519,6 +519,8 @@ export class ShardReplica {
 
   async #validate({ validation }: Extract<ShardRequest, { kind: "validate" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
+    const unpacked = log.keyIndexes?.forSnapshot(validation, log.machine.versions);
+    if (unpacked !== undefined) await unpacked;
     if (validation.upTo !== undefined) return this.#validateUpTo(validation, validation.upTo);
     log.loadSampler.note(validation);
     await consensus.readBarrier();
@@ -664,6 +666,8 @@ export class ShardReplica {
 
   async #awaitChange(request: Extract<ShardRequest, { kind: "awaitChange" }>): Promise<ShardResponse> {
     const { log, timeouts } = this.#options;
+    const unpacked = log.keyIndexes?.forSnapshot(request.validation, log.machine.versions);
+    if (unpacked !== undefined) await unpacked;
     const validation = await this.#changeWaits.until(request.validation, timeouts.changeMs);
     const isOutdated = () => isChange(validate(log.machine, validation));
     // LQ-6: a replica that is partitioned from its group must not confirm that nothing has changed.

@@ -87,6 +87,8 @@ function changedBetween(
     at = earlierOf(at, since);
     tests.push(value.writesSince(at?.value) ?? ((row) => value.changedKeys()!.has(row)));
   }
+  // The oldest test unpacks the undo records for all others, which would each rebuild the log (TX-68).
+  tests.reverse();
   return (row) => tests.some((isChanged) => isChanged(row));
 }
 
@@ -163,6 +165,8 @@ function writtenSince(
     for (const row of rows) if (wanted.has(row)) written.add(row);
     at = previousOf(last);
   }
+  // As in `changedBetween`.
+  tests.reverse();
   return (row) => row !== null && (written.has(row) || tests.some((isChanged) => isChanged(row)));
 }
 

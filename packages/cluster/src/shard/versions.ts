@@ -14,7 +14,9 @@ import {
   Version,
   type VersionChain,
 } from "@khonsu/core/isolation";
+import type { Rows } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
+import { NO_ITEMS } from "../protobuf/codec.ts";
 import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
 import { LATEST_VERSION } from "./feature-versions.ts";
@@ -39,6 +41,8 @@ export interface RestoredVersion {
   /** Whether its rows were loaded with the undo records of their table (TX-69). @internal */
   readonly isSettled?: true;
 }
+
+type Revision = Rows["revision"];
 
 const EVERYTHING: KeyRange = { low: "", high: undefined, isHighIncluded: false };
 
@@ -377,11 +381,27 @@ export class Versions {
     return version?.value;
   }
 
-  /** The value of the first version that has a commit at or after `timestamp`, or else the newest. */
-  valueFrom(key: string, timestamp: CommitTimestamp): ShardValue | undefined {
-    let version = this.newest(key);
-    while (version?.older !== undefined && version.older.timestamp >= timestamp) version = version.older;
-    return version?.value;
+  /**
+   * TX-68: the revisions to unpack before the changes of a table after `timestamp` are examined. Each copy of
+   * the table has an undo log of its own. It makes a view only where records may be packed.
+   *
+   * @internal
+   */
+  packedSince(key: string, timestamp: CommitTimestamp): readonly Revision[] {
+    let packed: readonly Revision[] = NO_ITEMS;
+    for (let version = this.newest(key); version !== undefined && version.timestamp > timestamp; ) {
+      const { older, value } = version;
+      const [own, before] = [value?.table?.revision, older?.value?.table?.revision];
+      const isContinued = own !== undefined && own.table === before?.table;
+      const isFirst = !isContinued || firstTimestampOf(version) <= timestamp;
+      const mayBePacked = !isContinued || before.isPacked;
+      const first = isFirst && mayBePacked ? commitAt(version, timestamp).value?.table?.revision : undefined;
+      if (first?.isPacked === true) packed = [...packed, first];
+      if (firstTimestampOf(version) <= timestamp) break;
+      if (before?.isPacked === true && older!.timestamp <= timestamp) packed = [...packed, before];
+      version = older;
+    }
+    return packed;
   }
 
   /**

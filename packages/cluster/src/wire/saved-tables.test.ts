@@ -7,7 +7,8 @@ import { toBatch } from "@khonsu/core/values";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { Table as EngineTable } from "../../../core/src/engine/table.ts";
-import { change, cities, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { UndoLog } from "../../../core/src/engine/undo/undo-log.ts";
+import { change, cities, put, range, restored, TableLog, writeOf } from "../../test/table-log.ts";
 import { KeyIndexes } from "../replica/key-indexes.ts";
 import { SAVED_TABLES_VERSION } from "../shard/feature-versions.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";
@@ -106,6 +107,52 @@ test("TX-69: a table whose rows are all deleted is saved", () => {
   log.apply({ kind: "floors", gcFloor: start, idFloor: 0 });
   const copy = restored(log.machine);
   expect([rowsAt(copy), rowsAt(copy, start)]).toEqual([[], rowsAt(log.machine, start)]);
+});
+
+test("TX-69: earlier versions of an emptied table keep the order of their dictionary", () => {
+  const city = vectorFromArray(["c", "b", "a"], new Dictionary(new Utf8(), new Int8(), 0, true));
+  const log = new TableLog(SAVED_TABLES_VERSION, { supportsTables: true });
+  log.commit(put(new Table({ id: cities([1, 2, 3]).getChild("id")!, city }).batches[0]!));
+  log.commit(change(undefined, [1]));
+  const start = log.machine.clock;
+  log.commit(change(undefined, [2, 3]));
+  log.apply({ kind: "floors", gcFloor: start, idFloor: 0 });
+  const { value } = restored(log.machine).versions.at("table", start)!;
+  expect([...toBatch(value!.decode()).getChild("city")!.data[0]!.dictionary!]).toEqual(["c", "b", "a"]);
+});
+
+test("TX-69: a widened dictionary keeps its declared index type", () => {
+  const log = new TableLog(SAVED_TABLES_VERSION, { supportsTables: true });
+  for (const first of [0, 100, 200]) log.commit(change(cities(range(first, first + 100))));
+  log.apply({ kind: "floors", gcFloor: log.machine.clock, idFloor: 0 });
+  const { type, metadata } = restored(log.machine).versions.newest("table")!.value!.table!.schema.fields[1]!;
+  expect([String(type), metadata.size]).toEqual(["Dictionary<Int8, Utf8>", 0]);
+});
+
+/** Many commits after a snapshot, which begin with one that copies the table if `isCopied` is set. */
+function oldSnapshot(isCopied: boolean) {
+  const { log } = busyLog(40);
+  // The shard's clock passes the table's last commit.
+  log.commit(put(items([1], "")), { writes: [writeOf(put(items([1], "")), "other")] });
+  const snapshot = log.machine.clock;
+  log.commit(change(items(range(1000, isCopied ? 21_000 : 1600), "many")));
+  for (const i of range(0, 100)) log.commit(change(items(range(100, 140), `m${i}`)));
+  const rows = [{ key: "table", keyColumn: "id", rows: [1] }];
+  const late = change(items([1], "late"));
+  return { log, late, request: { snapshot, rows, writes: [writeOf(late)] } };
+}
+
+test.each([false, true])("TX-68: a commit finds its records unpacked (copied: %s)", async (isCopied) => {
+  const { log, late, request } = oldSnapshot(isCopied);
+  await new KeyIndexes(systemRuntime).forSnapshot(request, log.machine.versions);
+  const prepended = vi.spyOn(UndoLog.prototype, "prepend");
+  expect([log.commit(late, request), prepended.mock.calls.length]).toEqual(["committed", 0]);
+});
+
+test("TX-68: a snapshot from before a copy does not lengthen the log once for each version", () => {
+  const { log, late, request } = oldSnapshot(true);
+  const prepended = vi.spyOn(UndoLog.prototype, "prepend");
+  expect([log.commit(late, request), prepended.mock.calls.length]).toEqual(["committed", 1]);
 });
 
 test("a stored checkpoint of format 8 with a saved table opens", () => {

@@ -45,6 +45,8 @@ const PART_BYTES = 2 ** 22;
 export function saveTable(first: Rows, last: Rows): (SavedTable & UndoSince) | undefined {
   if (last.changeCountSince(first) === undefined || first.revision.ordered !== last.revision.ordered)
     return undefined;
+  // Only rows carry the values of an ordered dictionary, which the earlier versions need.
+  if (last.numRows === 0 && last.hasOrderedDictionaries) return undefined;
   const { keyColumn, definition, places: nextRowId, revision } = last;
   return { keyColumn, definition, nextRowId, rows: partsOf(revision), ...revision.undoSince(first.revision) };
 }
