@@ -91,6 +91,7 @@ export {
   changesNullability,
   defineOf,
   SQL_DEFAULT,
+  SQL_HIDDEN,
   strictDefineOf,
   type TableChange,
   wantedRulesOf,

@@ -181,6 +181,11 @@ test("what another table refers to is dropped only with CASCADE", async () => {
   }
 });
 
+test("a violation names a row without a key by its checked values (SQ-17)", async () => {
+  await ask("create table sizes (low int, note text, high int, check (low < high))");
+  await expect(ask("insert into sizes values (7, 'x', 3)")).rejects.toThrow('The row [7, 3] of "sizes"');
+});
+
 test("a hidden key shows nowhere, and ADD PRIMARY KEY replaces it (SQ-17)", async () => {
   await script(`create table pairs (a int, b int); insert into pairs values (1, 1), (null, 2), (null, 2);
     create unique index on pairs (a); alter table pairs add c int`);

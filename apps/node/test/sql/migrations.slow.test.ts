@@ -65,6 +65,13 @@ describe.for([
     expect(await output(counts, "sql")).toEqual(["n", "5", "2"]);
   });
 
+  test("an export leaves out the marks of sequences, unless it names them", async () => {
+    await output("create table kinds (id serial primary key); insert into kinds default values", "sql");
+    const exported = (prefix: string) => output("", "export", "-", "--format", "csv", "--prefix", prefix);
+    expect(await exported("k")).toEqual(["id", "1"]);
+    expect((await exported("khonsu."))[0]).toBe("id,next");
+  });
+
   test("describe shows the rules", async () => {
     const describing = async (table: string) =>
       (await output("", "describe", table, "--format", "json")).map((line) => JSON.parse(line));

@@ -18,7 +18,7 @@ import {
 } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
-import { definitionRefusal, sqlDefaultsOf } from "../table/table-change.ts";
+import { definitionRefusal, SQL_HIDDEN, sqlDefaultsOf } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
 import { generatorOf } from "./generated-values.ts";
 
@@ -200,7 +200,10 @@ export class RuledTable {
 
   /** The error for a row that breaks a rule. @param what continues a sentence about the row */
   violation(rule: string, cells: Cells, what: string): KhonsuError {
-    const row = this.show(this.primary.positions, cells);
+    const { positions } = this.primary;
+    // A hidden key is random, so the values that the rules have seen say more.
+    const isHidden = this.schema.fields[positions[0]!]!.metadata.has(SQL_HIDDEN);
+    const row = this.show(isHidden ? this.ruledPositions.toSorted((a, b) => a - b) : positions, cells);
     const message = `The row ${row} of ${JSON.stringify(this.name)} ${what}`;
     return Object.assign(new KhonsuError("KHONSU_CONSTRAINT_VIOLATED", message), {
       table: this.name,

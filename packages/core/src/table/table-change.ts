@@ -205,6 +205,8 @@ function pairsOf<T>(
 
 /** Field metadata with a constant default of SQL, as text. @internal */
 export const SQL_DEFAULT = "khonsu:default";
+/** Field metadata of the key that SQL adds to a table without one, and does not show. @internal */
+export const SQL_HIDDEN = "khonsu:hidden";
 
 /** The defaults of SQL that every writer applies. An optional column stays null outside SQL. */
 export const sqlDefaultsOf: (schema: Schema) => readonly ColumnDefault[] = memoize(({ fields }) =>
@@ -312,7 +314,7 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
     return undefined;
   const withNull = columnWithNull(table.schema, existing, () => table.batches());
   if (withNull !== undefined) {
-    const advice = "Replace its nulls first, or keep it optional()";
+    const advice = "Replace its nulls first, or keep it optional";
     throw definitionRefusal(
       name,
       `the column ${JSON.stringify(withNull)} holds null, so it cannot be required. ${advice}`,

@@ -5,14 +5,12 @@
 import { randomUUID } from "node:crypto";
 import { type Data, Field, type Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { bytesColumn } from "@khonsu/core/internal";
-import type { IndexDefinition } from "@khonsu/core/tables";
+import { type IndexDefinition, SQL_HIDDEN } from "@khonsu/core/tables";
 
 export const HIDDEN_KEY = "_khonsu_key";
-/** Field metadata, since a user's column could have that name too. */
-const HIDDEN = "khonsu:hidden";
 
 export function hiddenKeyField(): Field {
-  return new Field(HIDDEN_KEY, new Utf8(), false, new Map([[HIDDEN, "true"]]));
+  return new Field(HIDDEN_KEY, new Utf8(), false, new Map([[SQL_HIDDEN, "true"]]));
 }
 
 export function hiddenKeys(length: number): Data {
@@ -23,7 +21,7 @@ export function hiddenKeys(length: number): Data {
 }
 
 export function hasHiddenKey({ fields }: Schema): boolean {
-  return fields.length > 1 && fields.at(-1)!.name === HIDDEN_KEY && fields.at(-1)!.metadata.has(HIDDEN);
+  return fields.length > 1 && fields.at(-1)!.name === HIDDEN_KEY && fields.at(-1)!.metadata.has(SQL_HIDDEN);
 }
 
 export function visibleFields(schema: Schema): readonly Field[] {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TransactionContext } from "@khonsu/core";
 import { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { SEQUENCES } from "@khonsu/core/tables";
+import { isSystemTable } from "@khonsu/core/internal";
 import { writeBatches, writeFile } from "@khonsu/files";
 import { formatOf, print, STANDARD } from "@khonsu/files/internal";
 import { commonMetadata } from "@khonsu/files/values";
@@ -91,9 +91,9 @@ async function* batchesOf(
   phase: Phase,
 ): AsyncGenerator<RecordBatch> {
   Object.assign(exported, { keys: 0, rows: 0 });
+  const wantsSystemTables = (options.prefix ?? options.from ?? "").includes("khonsu.");
   for await (const [key, batch] of tx.scan(toScanOptions(options))) {
-    // Its columns would not match those of the tables that it serves.
-    if (key === SEQUENCES && options.prefix !== key) continue;
+    if (!wantsSystemTables && isSystemTable(key)) continue;
     exported.keys++;
     exported.rows += batch.numRows;
     phase.update(exported.keys);
