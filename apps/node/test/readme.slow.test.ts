@@ -19,6 +19,7 @@ const READMES = [
   "apps/node/README.md",
   "docs/transactions.md",
   "docs/tables.md",
+  "docs/constraints.md",
   "docs/live.md",
   "docs/functions.md",
   "docs/threads.md",
