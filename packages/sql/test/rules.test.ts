@@ -1,8 +1,8 @@
 /** Defaults, references and checks: the statements that define them, and those that obey them. */
-import { createdAt, date, decimal, list, rowType, serial, uuid, withDefault } from "@khonsu/core";
+import { createdAt, date, decimal, Khonsu, list, rowType, serial, uuid, withDefault } from "@khonsu/core";
 import { Binary, Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import type { SqlCall } from "../src/index.ts";
+import { type SqlCall, sql } from "../src/index.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { ask, db, run, session } = await fixture();
@@ -179,6 +179,20 @@ test("what another table refers to is dropped only with CASCADE", async () => {
     await ask("insert into items values (3, 9, 1)");
     expect(await ask("select count(*) from items")).toBe("3");
   }
+});
+
+test("under read committed, an INSERT that meets a new column type is planned again", async () => {
+  await using store = await Khonsu.open({ isolation: "read-committed" });
+  await sql(store, "create table t (id serial primary key, n int check (n > 0))");
+  let [isAltering, inserted] = [true, 0];
+  const insert = async () => {
+    for (; isAltering; inserted += 2) await sql(store, "insert into t (n) select range + 1 from range(2)");
+  };
+  const alter = async () => {
+    for (let i = 0; i < 10; i++) await sql(store, `alter table t alter n type ${i % 2 ? "int" : "bigint"}`);
+  };
+  await Promise.all([insert(), insert(), alter().finally(() => (isAltering = false))]);
+  expect((await sql(store, "from t")).numRows).toBe(inserted);
 });
 
 test("a violation names a row without a key by its checked values (SQ-17)", async () => {

@@ -3,7 +3,7 @@
  * and reports the changed rows through RETURNING. These become a write of the transaction.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { concatBatches } from "@khonsu/core";
+import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
 import { batchTableOf, HEAP_BYTES, type Overwritten, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
@@ -67,6 +67,10 @@ export async function runChange(
     });
   } catch (error) {
     if (error instanceof StalePlan) return undefined;
+    // Under read committed, the columns can also change between the statement's reads and its write.
+    const isMismatch = isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH");
+    if (isMismatch && (await currentShape(context.snapshot, plan.target!.table)) === undefined)
+      return undefined;
     throw error;
   }
 }
