@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { AppError, app, startApp } from "../src/index.ts";
 import { JobSlots } from "../src/jobs/job-slots.ts";
+import { jobTable, recurringSlot } from "../src/jobs/job-table.ts";
 import { Account } from "./bank.ts";
 import { balances, type Context, finished, jobApp, startJobs, storedJobs } from "./job-app.ts";
 import { embedded, STORES, start, wallClockOf } from "./stores.ts";
@@ -253,6 +254,19 @@ test("a recurring mutation follows a shorter period at once, and runs only on it
   await startJobs(on, { everyMs: 1000, route: "elsewhere" });
   await on.runtime.elapse(3000);
   expect(await balances(on)).toEqual({ ticks: 5 });
+});
+
+test("a recurring mutation continues after a restore has removed its row", async () => {
+  await using on = await embedded();
+  await startJobs(on, { everyMs: 1000 });
+  await on.runtime.elapse(100);
+  await finished(
+    on,
+    on.store.transact((tx) => jobTable(tx, "accounts").delete(recurringSlot("tick"))),
+  );
+  await on.runtime.elapse(3500);
+  expect(await balances(on)).toEqual({ ticks: 2 });
+  expect(await storedJobs(on)).toMatchObject([{ state: "recurring" }]);
 });
 
 test("a job waits for a version that has its function, and counts no attempt", async () => {

@@ -56,7 +56,7 @@ export async function prepareStore(
   await store.transact(async (tx) => {
     for (const route of new Set(mutations.map(({ route }) => route)))
       if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
-    await addRecurringJobs(tx, app, environment);
+    await addRecurringJobs(tx, app.functions, environment);
   }, SERIALIZABLE);
 }
 

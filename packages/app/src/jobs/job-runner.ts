@@ -5,11 +5,13 @@
  */
 import { isKhonsuError } from "@khonsu/core";
 import { CallError } from "../errors.ts";
+import { SERIALIZABLE } from "../execution/call.ts";
 import { CLOSING_MS } from "./action-attempt.ts";
 import { type DueJobs, readDueJobs } from "./due-jobs.ts";
 import { JobSlots } from "./job-slots.ts";
 import type { JobControl, JobSteps } from "./job-steps.ts";
 import type { DueJob } from "./job-table.ts";
+import { addRecurringJobs, missingRecurringJobs } from "./recurring.ts";
 
 export interface JobRunnerOptions {
   /** Whether the jobs of this route are still this runner's. Default: all are. */
@@ -172,21 +174,32 @@ export class JobRunner {
 
   /** Undefined if the table is another runner's, or cannot be read. */
   async #readTable(route: string): Promise<DueJobs | undefined> {
-    const { environment, store } = this.steps;
+    const { app, environment, store } = this.steps;
     const limitOf = (name: string): number => {
       const slots = this.#slotsOf(name);
       const [first = route] = this.#waiting.get(name) ?? [];
       // The rows of the jobs that are running are still due.
       return first === route && slots.roomFor(name) > 0 ? slots.roomFor(name) + slots.countOf(name) + 1 : 0;
     };
-    const options = {
-      isolation: "repeatable-read",
-      readOnly: true,
-      timeout: environment.limits.timeoutMs,
-    } as const;
+    const timeout = environment.limits.timeoutMs;
+    const options = { isolation: "repeatable-read", readOnly: true, timeout } as const;
     try {
       if (this.#options.isOwn?.(route) === false) return undefined;
-      return await store.transact((tx) => readDueJobs(tx, route, this.#control.now(), limitOf), options);
+      const { due, missing } = await store.transact(
+        async (tx) => ({
+          due: await readDueJobs(tx, route, this.#control.now(), limitOf),
+          missing: await missingRecurringJobs(tx, app, route),
+        }),
+        options,
+      );
+      if (missing !== undefined) {
+        await store.transact((tx) => addRecurringJobs(tx, missing, environment), {
+          ...SERIALIZABLE,
+          timeout,
+        });
+        this.read(route);
+      }
+      return due;
     } catch (error) {
       if (this.#options.onFailure !== undefined) this.#options.onFailure(error);
       else if (isKhonsuError(error, "KHONSU_STORE_CLOSED")) void this.close();

@@ -12,13 +12,31 @@ export function nextRun(everyMs: number, time: number): Date {
   return new Date((Math.floor(time / everyMs) + 1) * everyMs);
 }
 
+/**
+ * The recurring mutations of this route that have no row. A restore can replace the job table by one from
+ * before their deployment.
+ */
+export async function missingRecurringJobs(
+  tx: TransactionContext,
+  { functions }: App,
+  route: string,
+): Promise<App["functions"] | undefined> {
+  const missing = [];
+  for (const [name, definition] of Object.entries(functions)) {
+    if (definition.everyMs === undefined || definition.route !== route) continue;
+    const row = await jobTable(tx, route).get(recurringSlot(name), { columns: ["id"] });
+    if (row === undefined) missing.push([name, definition] as const);
+  }
+  return missing.length === 0 ? undefined : Object.fromEntries(missing);
+}
+
 /** It removes no row, because an older version of the app may be the last to start. */
 export async function addRecurringJobs(
   tx: TransactionContext,
-  app: App,
+  functions: App["functions"],
   environment: Environment,
 ): Promise<void> {
-  for (const [name, { everyMs, route }] of Object.entries(app.functions)) {
+  for (const [name, { everyMs, route }] of Object.entries(functions)) {
     if (everyMs === undefined) continue;
     const table = jobTable(tx, route);
     const slot = recurringSlot(name);
