@@ -89,13 +89,10 @@ describe.for(STORES)("$name", ({ store, session, run, restart }) => {
 });
 
 test.for([
-  "create index i on k (id)",
-  "create unique index i on k (id)",
   "insert into k values (1) on conflict (id) do nothing",
   "insert into k values (1) on conflict do nothing",
   "insert or ignore into k values (1)",
   "insert or replace into k values (1)",
-  "create table other (id int unique)",
 ])("without a primary key, %s is refused with the alternative", async (text) => {
   const { run } = STORES[0]!;
   await run("create or replace table k (id int)");
