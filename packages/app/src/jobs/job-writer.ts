@@ -1,5 +1,6 @@
 /** AP-37: `jobs.add` and `jobs.cancel`. They only operate on rows, so their call stays in its batch. */
 import { checkKey, type MaybePromise, type TransactionContext } from "@khonsu/core";
+import { andThen } from "@khonsu/core/internal";
 import { isDate } from "@khonsu/core/platform";
 import { validArguments } from "../admission.ts";
 import type { App, AppFunction } from "../definition.ts";
@@ -32,6 +33,7 @@ export function jobNamesOf({ functions }: App): Map<AppFunction, string> {
   );
 }
 
+/** It uses no `await`, so on an embedded store a mistake is thrown even if the body does not await it. */
 export class JobWriter implements Jobs {
   readonly #scope: JobScope;
   readonly #tx: TransactionContext;
@@ -66,13 +68,13 @@ export class JobWriter implements Jobs {
       return id;
     };
     const writeOrCreate = (): MaybePromise<string> =>
-      then(table.get(MARKER_SLOT, ONLY_STATE), (marker) =>
-        marker === undefined ? then(createJobTable(this.#tx, route), write) : write(),
+      andThen(table.get(MARKER_SLOT, ONLY_STATE), (marker) =>
+        marker === undefined ? andThen(createJobTable(this.#tx, route), write) : write(),
       );
-    return then(validArguments(name, target as AppFunction, args, environment), () => {
+    return andThen(validArguments(name, target as AppFunction, args, environment), () => {
       if (key === undefined || target.kind !== "action") return writeOrCreate();
       // AP-41: a new id would repeat the effect of an action that has begun.
-      return then(table.get(slot, ONLY_STATE), (row) =>
+      return andThen(table.get(slot, ONLY_STATE), (row) =>
         row === undefined || row.state === STATE.pending ? writeOrCreate() : row.id,
       );
     });
@@ -83,9 +85,9 @@ export class JobWriter implements Jobs {
     const refuse = (why: string) => new TypeError(`Cannot cancel a job of ${name}: ${why}`);
     const table = jobTable(this.#tx, this.#routeOf(options, refuse));
     const slot = keyedSlot(name, checkedKey(key, refuse));
-    return then(
+    return andThen(
       table.get(slot, ONLY_STATE),
-      (row) => row?.state === STATE.pending && then(table.delete(slot), () => true),
+      (row) => row?.state === STATE.pending && andThen(table.delete(slot), () => true),
     );
   }
 
@@ -123,9 +125,4 @@ function dueTimeOf(afterMs: unknown, at: unknown, now: number, refuse: Refuse): 
 function checkedKey(key: unknown, refuse: Refuse): string {
   if (typeof key === "string" && key.length <= KEY_LENGTH_MAX && !/\p{Surrogate}/u.test(key)) return key;
   throw refuse(`key must be well-formed text of up to ${KEY_LENGTH_MAX} characters`);
-}
-
-/** An embedded store responds at once, and a mistake is then thrown even if the body does not await it. */
-function then<T, R>(value: MaybePromise<T>, next: (value: T) => MaybePromise<R>): MaybePromise<R> {
-  return value instanceof Promise ? value.then(next) : next(value);
 }
