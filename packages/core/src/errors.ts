@@ -3,6 +3,7 @@
  * `docs/errors.md` lists the codes. This module must not load Arrow, so that `@khonsu/core/errors` is quick
  * to import.
  */
+import { tableOfKey, withTableNames } from "./partition-key.ts";
 import { isError } from "./value-kinds.ts";
 
 /** @internal It is not in `@khonsu/core/internal`, because that loads Arrow. */
@@ -100,11 +101,16 @@ export class KhonsuError<Code extends AnyErrorCode = ErrorCode> extends Error {
   readonly conflicts: readonly ConflictDetail[];
 
   constructor(code: Code, message: string, options: KhonsuErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(withTableNames(message), options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.retryable = options.retryable ?? false;
-    this.conflicts = options.conflicts ?? [];
+    this.conflicts = options.conflicts?.map(ofTable) ?? [];
   }
+}
+
+function ofTable(conflict: ConflictDetail): ConflictDetail {
+  const key = conflict.key && tableOfKey(conflict.key);
+  return key === conflict.key ? conflict : { ...conflict, key };
 }
 
 function isInstance(value: unknown, kind: typeof KhonsuError): boolean {

@@ -56,6 +56,7 @@ export type {
   UnknownValues,
   ValuesOf,
 } from "./row-codec/index-values.ts";
+export type { Partitioning, PartitionOptions, WantedPartitioning } from "./row-codec/partitioning.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
 export {
   type IndexColumns,

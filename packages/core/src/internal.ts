@@ -68,7 +68,7 @@ export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export type { SteppedQuery } from "./live/live-options.ts";
 export type { TableMutation } from "./storage/mutation.ts";
-export { isJobTable, isSystemTable } from "./storage/system-tables.ts";
+export { isJobTable, isSystemTable } from "./system-tables.ts";
 export { keyMismatch } from "./table/definition.ts";
 export { isRefusal } from "./table/refusal.ts";
 export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";

@@ -1,6 +1,8 @@
 /** Checks keys, and turns the key, prefix or range of a scan or watch into a range. */
 import { KhonsuError } from "./errors.ts";
 import { type KeyRange, prefixRange } from "./isolation/predicate.ts";
+import { isPartitionKey } from "./partition-key.ts";
+import { isSystemTable } from "./system-tables.ts";
 import { isOptions } from "./unknown-options.ts";
 
 /** The longest key, in UTF-16 code units. */
@@ -15,6 +17,16 @@ let lastValidKey = "a";
  */
 export function checkKey(key: unknown): asserts key is string {
   if (typeof key !== "string" || key !== lastValidKey) checkOtherKey(key);
+}
+
+/**
+ * Like `checkKey`, for a key that rows may be written to. Only its table may write a partition (PT-1).
+ *
+ * @internal
+ */
+export function checkTableKey(key: unknown): asserts key is string {
+  checkKey(key);
+  if (isPartitionKey(key) && !isSystemTable(key)) throw invalidKey("it is reserved for a partition");
 }
 
 function checkOtherKey(key: unknown): void {

@@ -8,6 +8,16 @@ export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
+export { checkTableKey } from "./key.ts";
+export {
+  isHiddenFrom,
+  isPartitionKey,
+  PARTITION_PREFIX,
+  type PartitionName,
+  partitionKey,
+  partitionNameOf,
+  tableOfKey,
+} from "./partition-key.ts";
 export {
   type BatchAccess,
   BatchTable,
@@ -20,8 +30,11 @@ export {
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
 export { checkRow } from "./row-api/keyed-table.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
+export { routerOf } from "./row-api/partition-router.ts";
+export { joinPartitions, listWithPartitions } from "./row-api/partitioned-values.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export { needsRules, type RuleKeeper, ruledTransactionOf, verifyReferences } from "./row-api/rule-keeper.ts";
+export { type PartitionOpener, SpreadTable } from "./row-api/spread-table.ts";
 export type { TableAccess } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export type { TableSource } from "./row-api/table-source.ts";
@@ -30,6 +43,7 @@ export {
   type LoadOptions,
   loadRows,
   orEmpty,
+  type PartitionSummary,
   type StagedRows,
   selectionOf,
   stageRows,
@@ -48,11 +62,13 @@ export {
 } from "./row-codec/composite-key.ts";
 export type { BoundOf, IfUnknown } from "./row-codec/index-values.ts";
 export { ownRowType } from "./row-codec/own-row-type.ts";
+export { isSamePartitioning, PARTITIONS_DEFAULT, withCount } from "./row-codec/partitioning.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export { columnsOfCondition, NO_RULES } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
+export type { StoredTables } from "./rules/partitioned-store.ts";
 export { CheckedBatches } from "./rules/references.ts";
 export { ALL_ROWS, type RuleStore } from "./rules/rule-store.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
@@ -71,7 +87,9 @@ export {
   decodeDefinition,
   encodeDefinition,
   type IndexDefinition,
-  isTextWithRules,
+  isGuarded,
+  isGuardedText,
+  isTextWithPartitioning,
   type TableDefinition,
 } from "./table/definition.ts";
 export {
@@ -83,6 +101,7 @@ export {
   LAST,
   rangeRead,
 } from "./table/index-range.ts";
+export { layoutOf, missingPartition, notForPartitions, PartitionLayout } from "./table/partition-layout.ts";
 export { finish, type Steps } from "./table/steps.ts";
 export { storedDefinition } from "./table/stored-names.ts";
 export {
@@ -94,7 +113,7 @@ export {
   SQL_HIDDEN,
   strictDefineOf,
   type TableChange,
-  wantedRulesOf,
+  wantedOf,
 } from "./table/table-change.ts";
 export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";

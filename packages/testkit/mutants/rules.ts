@@ -13,8 +13,8 @@ const mutants: readonly Mutant[] = [
     trial: shardTrial,
     description: "A shard accepts the write of a client that knows no rules.",
     file: cluster("shard/tables/rule-guards.ts"),
-    search: "hashOf(key) !== 0 &&",
-    replace: "hashOf(key) < 0 &&",
+    search: "hashOf(key) !== 0 ||",
+    replace: "hashOf(key) < 0 ||",
   },
   {
     name: "tb-20-mark-not-raised",

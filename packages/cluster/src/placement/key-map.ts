@@ -2,9 +2,10 @@
  * Maps each key to a shard, in the same way on every node (PL-1). It hashes the key's UTF-8 encoding with
  * `ShardMap` of `@khonsu/hash-ring`. If the cluster has a delimiter, only the part of the key before it is
  * hashed. Keys with the same prefix are then in one shard, and a scan of the prefix reads only that shard
- * (PL-2).
+ * (PL-2). A partition is placed by its number alone, so equal values of different tables meet (PT-6).
  */
 import type { KeyRange } from "@khonsu/core/isolation";
+import { PARTITION_PREFIX, partitionNameOf } from "@khonsu/core/tables";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
 import { epochIn, fromShift, type KeyMigration, type Shift, type Span, toShift } from "./key-layout.ts";
 import type { KeyPlacement } from "./placement.ts";
@@ -66,14 +67,15 @@ export class KeyMap implements KeyPlacement {
 
   shardOf(key: string): number {
     if (this.#all.length === 1) return this.#all[0]!;
-    return this.#table === undefined
-      ? this.#map.shardOf(this.#encode(key))
-      : this.#table.ownerOf(this.hashOf(key));
+    const hash = this.hashOf(key);
+    return this.#table?.ownerOf(hash) ?? Math.floor((hash * this.shardCount) / TOKEN_COUNT);
   }
 
   /** From 0 to 2^32 - 1. */
   hashOf(key: string): number {
-    return this.#map.hashOf(this.#encode(key));
+    const partition = partitionNameOf(key);
+    if (partition === undefined) return this.#map.hashOf(this.#encode(key));
+    return Math.floor((partition.number * TOKEN_COUNT) / partition.count);
   }
 
   /** The shards that own keys, in ascending order. */
@@ -122,7 +124,7 @@ export class KeyMap implements KeyPlacement {
    */
   hasOneHash({ low, high, isHighIncluded }: KeyRange): boolean {
     if (high === low) return true;
-    if (this.delimiter === undefined || high === undefined) return false;
+    if (this.delimiter === undefined || high === undefined || low.startsWith(PARTITION_PREFIX)) return false;
     const end = low.indexOf(this.delimiter);
     if (end < 0) return false;
     const bound = low.slice(0, end) + String.fromCharCode(this.delimiter.charCodeAt(0) + 1);

@@ -5,6 +5,7 @@
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
+import { isHiddenFrom } from "@khonsu/core/tables";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import type { RangeRequest } from "../shard/read.ts";
@@ -12,6 +13,7 @@ import { byCodeUnits } from "../shard/transaction.ts";
 import { pause } from "../time/pause.ts";
 import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
 import { ScannedKeys } from "./locks/read-ranges.ts";
+import { valueOfTable } from "./partitions/table-values.ts";
 import { holds, type Part, partsOf } from "./parts.ts";
 import type { SeenKey } from "./read-log.ts";
 
@@ -52,7 +54,9 @@ export async function* scanCluster(
     if (own[0] === key) own.shift();
     const written = state.writes.get(key);
     if (written !== undefined) written.isReadBack = true;
-    const value = written === undefined ? entry?.value : await state.applied(written.intent, key);
+    const stored = written === undefined ? entry?.value : await state.applied(written.intent, key);
+    const isPartitioned = stored?.numRows === 0 && state.layoutOf(key) !== undefined;
+    const value = isPartitioned ? await valueOfTable(state, key) : stored;
     if (value === undefined) continue;
     if (count++ === 0 && written === undefined) scanned.first = key;
     scanned.last = key;
@@ -82,7 +86,9 @@ function pageKeys(limit: number, shards: number): number {
 /** The keys that the transaction has written so far, within `range`, in order. */
 export function ownKeys(state: ClusterState, range: KeyRange, isReverse: boolean): string[] {
   return state.writes.entries
-    .filter(({ key, intent }) => intent.kind !== "ensure" && contains(range, key))
+    .filter(
+      ({ key, intent }) => intent.kind !== "ensure" && contains(range, key) && !isHiddenFrom(range, key),
+    )
     .map(({ key }) => key)
     .sort((a, b) => (isReverse ? byCodeUnits(b, a) : byCodeUnits(a, b)));
 }
@@ -168,7 +174,10 @@ class ShardCursor {
     this.#taken = 0;
     this.#hasFetched = true;
     this.#state.followKeys();
-    for (const { key } of seen) this.#state.noteOwnRead(key);
+    for (const each of seen) {
+      this.#state.noteOwnRead(each.key);
+      if (each.definition !== undefined) this.#state.tables.noteValue(each.key, each);
+    }
     reads.addRange(this.#part, covered);
     this.#rest = isCut ? restOf(range, covered, this.#isReverse) : undefined;
     // Under the weaker isolation levels, a write replaces the version that was read here.

@@ -6,12 +6,27 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 
-import { checkKey, type IsolationLevel, KhonsuError, type MaybePromise, type TableRules } from "@khonsu/core";
+import {
+  checkKey,
+  type IsolationLevel,
+  KhonsuError,
+  type MaybePromise,
+  type WantedPartitioning,
+} from "@khonsu/core";
 
 import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { doRowsFit, type HeapGuard, heapOfRows, RowList, type TransactionRules } from "@khonsu/core/tables";
+import {
+  doRowsFit,
+  type HeapGuard,
+  heapOfRows,
+  PartitionLayout,
+  RowList,
+  type TransactionRules,
+  tableOfKey,
+  withCount,
+} from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
@@ -27,6 +42,7 @@ import type { PointRead, RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
+import { Layouts } from "./partitions/layouts.ts";
 import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
 import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
 import { probeVersion, reportedFeatures, versionOfOwner } from "./reported-versions.ts";
@@ -40,6 +56,7 @@ import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
 import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
 import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
 import type { TransactionStart } from "./snapshots/transaction-start.ts";
+import type { KnownTables } from "./tables/known-tables.ts";
 import { ownValue } from "./tables/own-metadata.ts";
 import { metadataRead, TableReads } from "./tables/table-reads.ts";
 import type { UploadHost } from "./uploads/uploader.ts";
@@ -82,8 +99,7 @@ export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   commit(state: ClusterState): Promise<CommitTimestamp>;
   /** Called when the transaction has been rolled back. */
   rolledBack(state: ClusterState): void;
-  /** As `knownRulesOf`. */
-  readonly knownRules: ReadonlyMap<string, TableRules>;
+  readonly known: KnownTables;
   newRules(state: ClusterState): TransactionRules;
   randomId(): number;
 }
@@ -173,6 +189,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #follows: Prediction | undefined = undefined;
   /** Undefined until it writes a table that may have rules. */
   guards: GuardLog | undefined = undefined;
+  /** Undefined until it uses a table that may be partitioned. */
+  usedLayouts: Layouts | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
   #options: ClusterStateOptions;
   /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
@@ -302,6 +320,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const prefetched = this.prefetch?.key(key);
     if (prefetched !== undefined) this.noteRead();
     const seen = await (prefetched ?? this.fetchKey(key, needsValue));
+    if (seen.definition !== undefined) this.tables.noteValue(key, seen);
     this.followKeys();
     // A concurrent read has brought the value, for which the results of own writes are cached.
     if (seen.isOmitted && this.isolation !== "read-committed" && this.reads.get(key)) return seen;
@@ -690,10 +709,26 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Whether a write of the key has to read its definition first. */
   mayHaveRules(key: string): boolean {
     return (
-      this.host.knownRules.has(key) ||
+      this.host.known.rules.has(tableOfKey(key)) ||
       this.guards?.tables.has(key) === true ||
-      this.#tables?.seen(key)?.definition?.rules !== undefined
+      this.#tables?.seen(key)?.definition?.rules !== undefined ||
+      this.layoutOf(key) !== undefined
     );
+  }
+
+  get layouts(): Layouts {
+    this.usedLayouts ??= new Layouts(this, this.host.known);
+    return this.usedLayouts;
+  }
+
+  /** As `Layouts.of`. @param wanted by a row type, which a client follows until it has seen the table */
+  layoutOf(name: string, wanted?: WantedPartitioning): PartitionLayout | undefined {
+    const { layouts } = this.host.known;
+    if (!layouts.has(name)) {
+      if (wanted === undefined) return undefined;
+      layouts.set(name, { layout: PartitionLayout.of(name, withCount(wanted)), isConfirmed: false });
+    }
+    return this.layouts.of(name);
   }
 
   /** Runs a write by the rules after the earlier operations. Later ones wait for it. */
@@ -889,8 +924,8 @@ function metadataRequest(key: string): ReadRequest {
   return { keys: [], ranges: [], rows: [metadataRead(key)] };
 }
 
-export function toSeen(shard: number, { isOmitted, value, version }: ReadEntry): SeenKey {
-  return { shard, version, value: value?.borrow(), isOmitted };
+export function toSeen(shard: number, { definition, isOmitted, value, version }: ReadEntry): SeenKey {
+  return { shard, version, value: value?.borrow(), isOmitted, definition };
 }
 
 function withCells(

@@ -29,17 +29,19 @@ import {
   columnsIn,
   emptyTable,
   type IfUnknown,
+  routerOf,
   rowTypeOf,
   type SomeRowType,
 } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
+import { rowOfTable } from "./partitions/table-values.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
-import { findRow } from "./tables/find-row.ts";
 import { localHandle } from "./tables/local-table.ts";
-import { certainOwnMetadata, ownMetadata } from "./tables/own-metadata.ts";
-import { awaitDefinition, SHARD_TABLES } from "./tables/shard-table.ts";
+import { ownMetadata } from "./tables/own-metadata.ts";
+import { awaitDefinition } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
+import { SHARD_TABLES } from "./tables/table-source.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
@@ -147,7 +149,7 @@ export class ClusterTable<
     options?: ReadOptions<C>,
   ): Promise<Selected<R, NoInfer<C>> | undefined> {
     try {
-      const local = this.#idleHandle();
+      const local = this.#idleHandle(key);
       if (local !== undefined) return Promise.resolve(local.get(key, options as ReadOptions) as never);
     } catch (error) {
       return silence(Promise.reject(this.#state.tables.noteRefusal(this.#name, error)));
@@ -155,12 +157,18 @@ export class ClusterTable<
     return silence(this.#get(key, options) as Promise<Selected<R, C> | undefined>);
   }
 
-  /** The handle of a table in this process, unless earlier operations have to finish first. */
-  #idleHandle(): AnyTable | undefined {
+  /** The handle of a table or partition in this process, unless earlier operations have to finish first. */
+  #idleHandle(key: Key): AnyTable | undefined {
     const [state, type] = [this.#state, this.#type];
     if (type === undefined || !state.operations.isIdle) return undefined;
     state.checkUsable(this.#scope);
-    return localHandle(state, this.#name, type, this.#policy);
+    const layout = state.layoutOf(this.#name, type.partitioning);
+    if (layout === undefined) return localHandle(state, this.#name, type, this.#policy);
+    const number = routerOf(layout, type).ofKey(key);
+    if (number === undefined && !layout.isCopied) return undefined;
+    const partition = state.layouts.partition(layout, number);
+    const handle = localHandle(state, partition, type, this.#policy);
+    return handle && state.layouts.mayFit(layout, partition) ? handle : undefined;
   }
 
   async #get(key: Key, options: AnyReadOptions): Promise<Row | undefined> {
@@ -174,8 +182,7 @@ export class ClusterTable<
     const { keyColumn } = type;
     const wanted = bindingOf(type, type.schema).keyOf(key);
     // Later operations do not wait for this read, so that several rows are fetched at once.
-    const find = () =>
-      findRow(state, name, keyColumn, certainOwnMetadata(state, name)?.schema ?? type.schema, wanted);
+    const find = () => rowOfTable(state, name, type, wanted);
     try {
       const found = await (state.operations.isIdle ? find() : state.operations.read(async () => find()));
       if (found === undefined) return undefined;
@@ -231,7 +238,7 @@ export class ClusterTable<
     this.#state.checkWritable(this.#scope);
     const type = this.#type?.storedType;
     const check = (given: Row) =>
-      type && checkRow(type, given, this.#name, this.#state.host.knownRules.get(this.#name));
+      type && checkRow(type, given, this.#name, this.#state.host.known.rules.get(this.#name));
     void this.#start((table, given) => table.upsert(given), row as Row, storedWholeRow, check);
   }
 
@@ -383,7 +390,6 @@ export class ClusterTable<
         );
       if (!(result instanceof MissingRead)) return result;
       first = result;
-      silence(first.arrival);
     }
     const type = toStored === undefined ? this.#type : this.#type?.storedType;
     const copy = toStored === undefined ? (copyOf(given) as A) : toStored(this.#type, given);
@@ -399,15 +405,21 @@ export class ClusterTable<
     given: A,
   ): T {
     try {
-      const mayBeLocal = type !== undefined && (method as unknown) !== allRows;
+      const mayBeLocal =
+        type !== undefined &&
+        (method as unknown) !== allRows &&
+        this.#state.layoutOf(this.#name, type.partitioning) === undefined;
       const local = mayBeLocal ? localHandle(this.#state, this.#name, type, this.#policy) : undefined;
       return method(local ?? this.#handleFor(operation, type), given, operation);
     } catch (error) {
+      if (error instanceof MissingRead) throw error;
       const { isolation, tables } = this.#state;
       const isMismatch = isKhonsuError(error) && error.code === "KHONSU_SCHEMA_MISMATCH";
       // Under read committed the columns may have changed since the transaction saw them.
-      if (isMismatch && isolation === "read-committed" && tables.isKnown(this.#name))
-        operation.awaited("newest metadata", () => tables.fetchMetadata(this.#name));
+      const keys = [this.#name, ...operation.partitions].filter((key) => tables.isKnown(key));
+      if (isMismatch && isolation === "read-committed" && keys.length > 0)
+        operation.awaited("newest metadata", () => Promise.all(keys.map((key) => tables.fetchMetadata(key))));
+      for (const key of operation.partitions) tables.noteRefusal(key, error);
       throw tables.noteRefusal(this.#name, error);
     }
   }
@@ -421,11 +433,15 @@ export class ClusterTable<
 
   /** Operations that wait in the queue still fetch their rows in parallel. */
   async #prefetch<A>(given: A, keyIn: (given: A, type: SomeRowType) => unknown): Promise<void> {
-    const [state, name, type] = [this.#state, this.#name, this.#type?.storedType];
+    const [state, type] = [this.#state, this.#type?.storedType];
     // Under read committed each read is a new request.
     if (type === undefined || state.operations.isIdle || state.isolation === "read-committed") return;
     try {
       const key = bindingOf(type, type.schema).keyOf(keyIn(given, type));
+      const layout = state.layoutOf(this.#name, type.partitioning);
+      const name = layout
+        ? state.layouts.partition(layout, layout.numberOfKey(type.keyColumn, key))
+        : this.#name;
       const intent = state.writes.get(name)?.intent;
       const isOwn = lastRowsOf(intent, type.keyColumn)?.find(key) !== undefined;
       if (isByRow(intent, type.keyColumn) && !isOwn) await state.committedRow(name, type.keyColumn, key);

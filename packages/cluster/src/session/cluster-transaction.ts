@@ -28,19 +28,24 @@ import {
   alterOf,
   altersRules,
   BatchTable,
-  describeTable,
+  checkTableKey,
+  isGuarded,
   type ListOptions,
   type LoadOptions,
+  listWithPartitions,
   loadRows,
   needsRules,
+  notForPartitions,
   ownRowType,
+  partitionNameOf,
   type SomeRowType,
   strictDefineOf,
   type TableChange,
   type TableDefinition,
   type TableSummary,
   type TransactionRules,
-  wantedRulesOf,
+  tableOfKey,
+  wantedOf,
 } from "@khonsu/core/tables";
 import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
@@ -49,15 +54,16 @@ import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit.ts";
+import { isMarker, valueOfTable } from "./partitions/table-values.ts";
 import { isPresent } from "./read-log.ts";
 import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
+import { describeOwnTable } from "./tables/describe-table.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { ownMetadata } from "./tables/own-metadata.ts";
 import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
-import { ownRowCount } from "./tables/shard-table.ts";
 import { declaredValue, putOf } from "./tables/whole-writes.ts";
 import type { Upload } from "./uploads/upload.ts";
 import { uploadLost } from "./uploads/uploader.ts";
@@ -129,7 +135,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   get ignoredKeys(): readonly string[] {
-    return this.#state.ignoredKeys;
+    return [...new Set(this.#state.ignoredKeys.map(tableOfKey))];
   }
 
   /**
@@ -194,6 +200,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   async #version(key: string): Promise<CommitTimestamp | undefined> {
     this.#state.checkUsable(this.#scope);
     const seen = await this.#state.committedVersion(key);
+    if (isMarker(this.#state, key)) throw notForPartitions(key, "version");
     return isPresent(seen) ? seen.version : undefined;
   }
 
@@ -289,7 +296,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const state = this.#state;
     if (sent?.uploader.isEnded === true) throw uploadLost(false);
     if (sent === undefined) return loadRows(this, key, batch, options) as undefined;
-    this.#checkWritable(key);
+    this.#checkWritable(key, options.isRestore);
     state.operations.write(() => {
       const isMerged = options.mode === "append" || options.mode === "upsert";
       const former = state.writes.get(key)?.intent;
@@ -306,7 +313,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     };
     const ruled = (rules: TransactionRules) =>
       loadByRules(rules, key, batch, sent.checked, options).then(noteUploaded);
-    if (sent.checked !== undefined || options.definition?.rules !== undefined)
+    if (sent.checked !== undefined || isGuarded(options.definition))
       return state.withRules(ruled) as undefined;
     return state.writeBy(key, ruled, () => {
       loadRows(this.handleOf(state.scope), key, batch, options);
@@ -326,10 +333,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     isRestore = false,
   ): MaybePromise<void> {
     const state = this.#state;
-    this.#checkWritable(key);
+    this.#checkWritable(key, isRestore);
     const batch = toRecordBatch(rows);
     const ruled = (rules: TransactionRules) => rules.replaceTable(key, batch, definition, options, isRestore);
-    if (definition?.rules !== undefined || state.mayHaveRules(key)) return state.withRules(ruled);
+    if (isGuarded(definition) || state.mayHaveRules(key)) return state.withRules(ruled);
     const drop = putOf(state, key, undefined, options);
     const put = putOf(state, key, declaredValue(key, batch, definition), options);
     return state.writeBy(key, ruled, () => {
@@ -361,13 +368,18 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   /** @internal */
   knownRules(key: string): TableRules | undefined {
-    return this.#state.host.knownRules.get(key);
+    return this.#state.host.known.rules.get(key);
   }
 
   /** @internal */
   listTables(options: ListOptions = {}): Promise<TableSummary[]> {
     this.#state.checkUsable(this.#scope);
-    return listTables(this.#state, options, (key) => this.#read(key, (value) => value));
+    const state = this.#state;
+    const read = (key: string) => {
+      state.checkUsable(this.#scope);
+      return state.operations.read(() => state.value(key));
+    };
+    return listWithPartitions(options, (each) => listTables(state, each, read)) as Promise<TableSummary[]>;
   }
 
   /**
@@ -414,7 +426,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     options?: Pick<MergeOptions, "onConflict">,
   ): ClusterTable<Row, string, unknown> {
     this.#state.checkUsable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
+    // The outcomes and jobs of a route are in the shard of its partition, whose copies the calls should read.
+    const partition = partitionNameOf(key);
+    if (partition !== undefined) this.#state.layouts.visit(partition.number, partition.count);
     const own = type && ownRowType(type);
     return new ClusterTable(this.#state, this.#scope, key, own, rowPolicy(this.#state.policy, options));
   }
@@ -435,16 +450,13 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     options?: DefineOptions,
   ): Promise<void> {
     return this.#changeDefinition(key, () => {
-      const [change, wanted] = [
-        strictDefineOf(type, options),
-        wantedRulesOf(type as SomeRowType | TableOptions),
-      ];
+      const [change, wanted] = [strictDefineOf(type, options), wantedOf(type as SomeRowType | TableOptions)];
       return { change, isOfRules: wanted !== undefined, ruled: (rules) => rules.define(key, change, wanted) };
     });
   }
 
   /**
-   * Renames and drops columns of a declared table, and drops indexes.
+   * Renames and drops columns of a declared table, drops indexes, and changes its partitioning.
    *
    * @example
    * ```ts
@@ -476,13 +488,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    const describe = async () => {
-      // Under read committed the count brings the newest metadata.
-      const counted = state.writes.get(key) === undefined ? await state.tables.count(key) : undefined;
-      const metadata = await ownMetadata(state, key);
-      const rowCount = counted ?? (await ownRowCount(state, key, metadata));
-      return rowCount === undefined || metadata === undefined ? undefined : describeTable(metadata, rowCount);
-    };
+    const describe = () => describeOwnTable(state, key);
     return await state.operations.modify(describe, (description) => description);
   }
 
@@ -497,7 +503,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   #changeDefinition(key: string, changeOf: () => DefinitionChange): Promise<void> {
     const state = this.#state;
     return state.startWrite(this.#scope, () => {
-      checkKey(key);
+      checkTableKey(key);
       const { change, isOfRules, ruled } = changeOf();
       const prepare = async () => {
         await requireDefinitions(state, key);
@@ -532,7 +538,9 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
       const handle = this.handleOf(state.scope);
       return result === undefined ? handle.delete(key, given) : handle.write(key, result, given);
     };
-    return state.startWrite(this.#scope, () => state.operations.modify(() => state.value(key), apply));
+    return state.startWrite(this.#scope, () =>
+      state.operations.modify(() => valueOfTable(state, key), apply),
+    );
   }
 
   /**
@@ -555,6 +563,8 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     const read = async () => isProtected() || state.committedVersion(key, true);
     const apply = () => {
       state.checkUsable(state.scope);
+      if (state.layoutOf(key) !== undefined && (isProtected() || isMarker(state, key)))
+        throw notForPartitions(key, "ensure");
       if (isProtected()) return;
       const former = state.writes.get(key);
       // A change of the definition alone conflicts with nothing, so it has no policy to keep.
@@ -635,9 +645,10 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     await validateReads(this.#state, this.#state.writes.entries.length === 0);
   }
 
-  #checkWritable(key: string): void {
+  #checkWritable(key: string, isRestore = false): void {
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    if (isRestore) checkKey(key);
+    else checkTableKey(key);
   }
 
   #put(key: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void {
@@ -651,6 +662,6 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
 
   async #read<T>(key: string, convert: (value: StoredValue | undefined) => T): Promise<T> {
     this.#state.checkUsable(this.#scope);
-    return convert(await this.#state.operations.read(() => this.#state.value(key)));
+    return convert(await this.#state.operations.read(() => valueOfTable(this.#state, key)));
   }
 }

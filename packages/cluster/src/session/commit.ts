@@ -5,7 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import { isKhonsuError, type WriteConflict } from "@khonsu/core";
-import { constraintViolated, decodeQuery, RowList } from "@khonsu/core/tables";
+import { constraintViolated, decodeQuery, RowList, tableOfKey } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "../errors.ts";
@@ -207,7 +207,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
       if (index !== undefined) {
         const { code, message } = constraintViolated(key, index, value === "null" ? undefined : value);
         const error = new ClusterError(code, message, { transactionId: id });
-        throw Object.assign(error, { table: key, index, value });
+        throw Object.assign(error, { table: tableOfKey(key), index, value });
       }
       if (code === "KHONSU_CONSTRAINT_VIOLATED" && !namesViolations) {
         // Plain writes use the encoding that every release reads, whose refusal lacks index and value.
@@ -240,8 +240,8 @@ async function otherRules(
   key: string,
   transactionId: TransactionId,
 ): Promise<ClusterError> {
-  tx.observe(await tx.tables.learnRules(key));
-  const message = `Cannot commit: the rules of ${JSON.stringify(key)} are new to this client. Run the transaction again`;
+  tx.observe(await tx.tables.learnRules(tableOfKey(key)));
+  const message = `Cannot commit: the rules or partitions of ${JSON.stringify(key)} are new to this client. Run the transaction again`;
   const conflicts = [{ kind: "write-write", key }] as const;
   return new ClusterError("KHONSU_WRITE_CONFLICT", message, { retryable: true, transactionId, conflicts });
 }

@@ -17,6 +17,8 @@ export interface SeenKey {
   readonly value: StoredValue | undefined;
   /** Whether the key is present, but its value was not fetched. */
   readonly isOmitted?: boolean | undefined;
+  /** As in `ReadEntry`. */
+  readonly definition?: string | undefined;
 }
 
 export function isPresent({ isOmitted, value }: SeenKey): boolean {

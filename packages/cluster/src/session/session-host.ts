@@ -3,7 +3,7 @@
  * the session's position.
  */
 
-import { isKhonsuError, type Runtime, type TableRules, type TransactionOptions } from "@khonsu/core";
+import { isKhonsuError, type Runtime, type TransactionOptions } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { type OwnCommit, TransactionRules } from "@khonsu/core/tables";
 import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
@@ -18,10 +18,10 @@ import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { ClusterRuleStore } from "./rules/cluster-rules.ts";
-import { knownRulesOf } from "./rules/known-rules.ts";
 import { SeenTimes } from "./seen-times.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
 import { TransactionStart } from "./snapshots/transaction-start.ts";
+import { type KnownTables, knownTablesOf } from "./tables/known-tables.ts";
 
 /** Whether a remote client has a connection to any node. */
 export interface ConnectionState {
@@ -93,7 +93,7 @@ export class SessionHost implements ClusterHost {
   /** The largest timestamp that this session has seen. */
   observed = BEFORE_ANY;
   readonly seen = new SeenTimes();
-  readonly knownRules: ReadonlyMap<string, TableRules>;
+  readonly known: KnownTables;
   readonly #reserve: OwnCommit;
   readonly #name: string;
   readonly #hasMemoryFor: ClusterSessionOptions["hasMemoryFor"];
@@ -110,7 +110,7 @@ export class SessionHost implements ClusterHost {
     this.advisoryLocks = advisoryLocks ?? new AdvisoryLockTable();
     this.#name = this.randomId().toString(36);
     this.#hasMemoryFor = options.hasMemoryFor;
-    this.knownRules = knownRulesOf(shards);
+    this.known = knownTablesOf(shards);
     this.#reserve = (body) => transact(body).catch((error) => Promise.reject(reservationFailure(error)));
   }
 
@@ -209,6 +209,7 @@ export class SessionHost implements ClusterHost {
       }
       const { timestamp, ignored } = await commitWrites(state, attempt);
       if (ignored.length > 0) state.ignoredKeys = [...state.ignoredKeys, ...ignored];
+      state.usedLayouts?.noteCommit();
       this.clock.merge(timestamp);
       state.observe(timestamp);
       for (const { key } of state.writes.entries) {

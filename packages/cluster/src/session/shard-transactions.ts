@@ -30,6 +30,7 @@ import {
   toRowsOperation,
 } from "./operations.ts";
 import { reportedFeatures, versionOfShard } from "./reported-versions.ts";
+import { guardsToSend } from "./rules/guard-log.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import {
   applyIntent,
@@ -58,7 +59,8 @@ export async function shardTransactions(
   const isSerializable = tx.isolation === "serializable";
   const byShard = new Map<number, WriteIntent[]>();
   for (const shard of isSerializable ? tx.reads.shards() : []) byShard.set(shard, []);
-  const guards = tx.guards && Map.groupBy(tx.guards.sent, ({ key }) => placement.shardOf(key));
+  const sent = guardsToSend(tx.guards, tx.usedLayouts);
+  const guards = sent && Map.groupBy(sent, ({ key }) => placement.shardOf(key));
   if (guards !== undefined) for (const shard of guards.keys()) byShard.set(shard, []);
   for (const intent of tx.writes.entries) {
     const shard = placement.shardOf(intent.key);

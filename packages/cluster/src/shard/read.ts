@@ -6,7 +6,7 @@
 
 import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { RowList } from "@khonsu/core/tables";
+import { isHiddenFrom, isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
@@ -62,6 +62,8 @@ export interface ReadEntry {
   readonly value: ShardValue | undefined;
   /** Only for `omitsLargeValues`: the key is present. */
   readonly isOmitted?: boolean | undefined;
+  /** Only for a marker or a partition, whose rows are not those of a whole table (PT-4). */
+  readonly definition?: string | undefined;
 }
 
 export interface RangeResult {
@@ -236,7 +238,7 @@ function readVisible(
 ): ReadResult {
   const read = ranges.map((range) => readRange(shard, range, at, assumed, keptOf !== undefined));
   const covered = read.map((result) => result.covered);
-  const whole = keys.map((key) => assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at)));
+  const whole = keys.map((key) => entryAt(shard, key, at, assumed));
   const entries = omitsLargeValues === true ? whole.map(withoutLargeValue) : whole;
   const holders = preparedOn(shard, { reads: entries, ranges: covered, rows }, counts);
   if (holders.length > 0) return { kind: "blocked", holders };
@@ -244,7 +246,8 @@ function readVisible(
 }
 
 function withoutLargeValue(entry: ReadEntry): ReadEntry {
-  const isLarge = entry.value !== undefined && entry.value.byteLength >= OMITTED_BYTES_MIN;
+  const isLarge =
+    (entry.value?.byteLength ?? 0) >= OMITTED_BYTES_MIN && !isMarker(entry.key, entry.definition);
   return isLarge ? { ...entry, value: undefined, isOmitted: true } : entry;
 }
 
@@ -268,7 +271,8 @@ function readRange(
   let bytes = 0;
   const stored = isKept ? shard.versions.keptIn(range, isReverse) : shard.versions.chainsIn(range, isReverse);
   for (const { key } of assumed?.keysIn(stored, range, isReverse) ?? stored) {
-    const entry = assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, timestamp));
+    if (isHiddenFrom(range, key)) continue;
+    const entry = entryAt(shard, key, timestamp, assumed);
     if (entry.value === undefined) continue;
     if (entries.length === limit || (bytes >= bytesMax && entries.length > 0)) {
       const last = entries.at(-1)!.key;
@@ -303,6 +307,9 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   const visible = shard.versions.at(key, at);
   const version = shard.versions.identityOf(visible);
   if (visible?.value === undefined) return { key, version, since: at, found: undefined };
+  // Such a client asks for no definition. It then reads the key, and is told what it is.
+  if (query === undefined && isMarker(key, visible.value.definition))
+    return { key, version, since: visible.timestamp, found: undefined };
   if (query !== undefined && read.changedSince !== undefined)
     return { key, version, since: visible.timestamp, ...findChanges(shard, visible.value, version, read) };
   const cells = read.takesRecords === true ? findCells(visible.value, read) : undefined;
@@ -316,6 +323,21 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   const since = unchangedSince(visible, keyColumn, rows);
   if (query === undefined) return { key, version, since, found };
   return { key, version, since, found, definition, keyColumn: own };
+}
+
+function isMarker(key: string, definition: string | undefined): boolean {
+  return isTextWithPartitioning(definition) && !isPartitionKey(key);
+}
+
+function entryAt(
+  shard: ShardStateMachine,
+  key: string,
+  at: CommitTimestamp,
+  assumed: AssumedOutcomes | undefined,
+): ReadEntry {
+  const entry = assumed?.entry(key) ?? toEntry(shard, key, shard.versions.at(key, at));
+  const definition = entry.value?.definition;
+  return isTextWithPartitioning(definition) ? { ...entry, definition } : entry;
 }
 
 function toEntry(shard: ShardStateMachine, key: string, version: Version<ShardValue> | undefined): ReadEntry {

@@ -113,10 +113,10 @@ export class CellBinding {
 
   #joinedKey(key: unknown): KeyValue {
     const { length } = this.#keyNumbers;
-    if (!this.type.isKeyArray) return this.#keyPart(0, key);
+    if (!this.type.isKeyArray) return this.keyPart(0, key);
     if (length === 1 || !Array.isArray(key) || key.length !== length) return this.type.keyFrom(key);
     const parts = new Array<KeyValue>(length);
-    for (let part = 0; part < length; part++) parts[part] = this.#keyPart(part, key[part]);
+    for (let part = 0; part < length; part++) parts[part] = this.keyPart(part, key[part]);
     return joinKey(parts)!;
   }
 
@@ -283,12 +283,13 @@ export class CellBinding {
     const own = this.keyOf(key);
     const changed =
       this.#keyNumbers.length === 1
-        ? this.#keyPart(0, value)
+        ? this.keyPart(0, value)
         : this.keyOf((key as unknown[]).with(part, value));
     return isSameKey(changed, own);
   }
 
-  #keyPart(part: number, value: unknown): KeyValue {
+  /** The value of one key column, as the table compares it. @throws KhonsuError `KHONSU_INVALID_BATCH` */
+  keyPart(part: number, value: unknown): KeyValue {
     const cell = this.#converters[this.#keyNumbers[part]!]!.toCell(value, "");
     const convert = this.#toKeyPart[part];
     return convert === undefined ? (cell as KeyValue) : convert(cell);

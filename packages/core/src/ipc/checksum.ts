@@ -19,13 +19,12 @@ const PRIME_5 = 0x165667b1 | 0;
 const BLOCK_BYTES = 2048;
 const lanes = new Int32Array(4);
 
-/** The xxHash32 of the bytes, as an unsigned number. @internal */
-export function xxHash32(bytes: Uint8Array, seed = 0): number {
-  const { length } = bytes;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+/** The xxHash32 of the first `length` bytes, as an unsigned number. @internal */
+export function xxHash32(bytes: Uint8Array, seed = 0, length = bytes.length): number {
   let at = 0;
   let hash = (seed + PRIME_5) | 0;
   if (length >= 16) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, length);
     lanes[0] = seed + PRIME_1 + PRIME_2;
     lanes[1] = seed + PRIME_2;
     lanes[2] = seed;
@@ -36,10 +35,11 @@ export function xxHash32(bytes: Uint8Array, seed = 0): number {
   }
   hash = (hash + length) | 0;
   for (; at + 4 <= length; at += 4) {
-    hash = Math.imul(rotate((hash + Math.imul(view.getInt32(at, true), PRIME_3)) | 0, 17), PRIME_4);
+    const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+    hash = Math.imul(rotate((hash + Math.imul(word, PRIME_3)) | 0, 17), PRIME_4);
   }
   for (; at < length; at++) {
-    hash = Math.imul(rotate((hash + Math.imul(view.getUint8(at), PRIME_5)) | 0, 11), PRIME_1);
+    hash = Math.imul(rotate((hash + Math.imul(bytes[at]!, PRIME_5)) | 0, 11), PRIME_1);
   }
   return avalanche(hash);
 }

@@ -12,7 +12,13 @@ import { noteUniqueKeys, ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-row
 import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { decodeCursor, encodeCursor } from "../table/cursor.ts";
-import { constraintViolated, entryColumns, type IndexDefinition, PRIMARY_KEY } from "../table/definition.ts";
+import {
+  constraintViolated,
+  entryColumns,
+  type IndexDefinition,
+  isGuarded,
+  PRIMARY_KEY,
+} from "../table/definition.ts";
 import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
@@ -26,6 +32,7 @@ import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
 import type { BatchChanges, RuledTransaction } from "./rule-keeper.ts";
+import { policyOfPartitions, SpreadTable } from "./spread-table.ts";
 import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
@@ -66,10 +73,15 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
  */
 export function writeRows(
   open: TableAccess,
-  { deleted, puts, isPartial, isInsert }: BatchChanges,
+  changes: BatchChanges,
   policy: ConflictPolicy,
   savepoints: Savepoints,
 ): void {
+  if (open instanceof SpreadTable) {
+    writePartitions(open, changes, policy, savepoints);
+    return;
+  }
+  const { deleted, puts, isPartial, isInsert } = changes;
   const onConflict = policy.onConflict as RowResolution;
   const { rows, source } = rowsOfBatch(open.table, puts, { isPartial, onConflict });
   if (rows.length > 0 && source !== undefined) open.buffer?.addRowsAsSource(savepoints);
@@ -79,6 +91,25 @@ export function writeRows(
     open.write(row, policy);
   }
   if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
+}
+
+function writePartitions(
+  spread: SpreadTable,
+  changes: BatchChanges,
+  policy: ConflictPolicy,
+  savepoints: Savepoints,
+): void {
+  const { layout, table } = spread;
+  const puts = layout.split(changes.puts);
+  const deleted = layout.isCopied
+    ? new Map(layout.keys.map((_, number) => [number, changes.deleted]))
+    : Map.groupBy(changes.deleted, (key) => layout.numberOfKey(table.keyColumn, key)!);
+  const numbers = [...new Set([...deleted.keys(), ...puts.keys()])];
+  const none = emptyBatchOf(changes.puts.schema);
+  for (const [i, open] of spread.partitions(numbers).entries()) {
+    const own = { ...changes, deleted: deleted.get(numbers[i]!) ?? [], puts: puts.get(numbers[i]!) ?? none };
+    writeRows(open, own, policyOfPartitions(layout, policy), savepoints);
+  }
 }
 
 /** @internal */
@@ -299,7 +330,7 @@ export class BatchTable {
     const write = (some: readonly KeyValue[], added: RecordBatch) =>
       access.write(keyColumn, rows.schema, { deleted: some, puts: added, isPartial: true, isInsert });
     const overwritten = { key: name, rows: { keyColumn, keys: allKeys } };
-    if (metadata.definition?.rules !== undefined) {
+    if (isGuarded(metadata.definition)) {
       if (isLarge) noteUniqueKeys(rows, keyColumn);
       const changes = { deleted, puts, isPartial: true, isInsert };
       return apply(overwritten, function* () {

@@ -7,6 +7,7 @@ import { keyNameAfter } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { continueHistory } from "../table/change-history.ts";
+import { missingPartition } from "../table/partition-layout.ts";
 import type { MergeOperation } from "../transaction/merge-operation.ts";
 import {
   definingValue,
@@ -22,10 +23,10 @@ import { startOf, stepsOf } from "../transaction/writes.ts";
 import { differenceSince, type TableVersion } from "../values/table-difference.ts";
 import { type BatchAccess, writeRows } from "./batch-table.ts";
 import { changeDefinition } from "./definition-writes.ts";
+import { ownLayout, readRows, rulesOf, spreadTable } from "./embedded-partitions.ts";
 import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
-import type { RuleKeeper } from "./rule-keeper.ts";
 import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 import type { TableSource } from "./table-source.ts";
 
@@ -35,22 +36,24 @@ export const EMBEDDED_TABLES: TableSource<TransactionState> = {
     const value = state.host.hasDefinitions ? definingValue(state, name) : undefined;
     return value instanceof Table && value.definition !== undefined ? value : undefined;
   },
-  define(state, name, change, rules) {
-    if (rules === undefined) changeDefinition(state, name, change);
-    else rulesOf(state).define(name, change, rules);
+  define(state, name, change, wanted) {
+    if (wanted === undefined) changeDefinition(state, name, change);
+    else rulesOf(state).define(name, change, wanted);
   },
+  layout: ownLayout,
+  partition(state, layout, number = 0) {
+    const key = layout.keys[number]!;
+    if (state.visible(key)?.value === undefined && state.entry(key) === undefined)
+      throw missingPartition(layout, key);
+    return key;
+  },
+  spread: spreadTable,
   rules: rulesOf,
   batches(state, scope, name) {
-    const contents = readContents(state, scope, name);
+    const contents = readRows(state, scope, name);
     return contents && batchesOfContents(contents);
   },
 };
-
-/** Its methods return no promises. */
-export function rulesOf(state: TransactionState): RuleKeeper {
-  state.rules ??= state.host.newRules(state);
-  return state.rules as RuleKeeper;
-}
 
 /** The columns and the key that a value has for the transaction. It reads rows only if they decide these. */
 export function readMetadata(state: TransactionState, name: string): TableMetadata | undefined {
@@ -94,6 +97,8 @@ export function storedRowType(state: TransactionState, name: string): SomeRowTyp
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {
   const open = (keyColumn: string) => {
     state.checkUsable(scope);
+    const layout = ownLayout(state, name);
+    if (layout !== undefined) return spreadTable(state, layout, keyColumn);
     return OpenTable.of(state, name, keyColumn, readMetadata(state, name)!.schema);
   };
   const find: BatchAccess["find"] = (keyColumn, keys, isLookup) => {
@@ -106,7 +111,8 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
   return {
     defaultKey: state.policy.keyColumn,
     isLocal: true,
-    isWritten: () => state.entry(name) !== undefined,
+    isWritten: () =>
+      [name, ...(ownLayout(state, name)?.keys ?? [])].some((key) => state.entry(key) !== undefined),
     keepsInferredKeys: () => true,
     metadata: () => readMetadata(state, name),
     noteHeadRead: () => {
@@ -118,10 +124,10 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
       return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query, isLookup));
     },
     readAll: (isLookup) => {
-      const contents = readContents(state, scope, name, isLookup);
+      const contents = readRows(state, scope, name, isLookup);
       return contents && batchOfContents(contents);
     },
-    verify: () => void readContents(state, scope, name, true),
+    verify: () => void readRows(state, scope, name, true),
     changesSince: (since) => changesSince(state, scope, name, since, find),
     write: (keyColumn, schema, changes) => {
       state.checkWritable(scope);
@@ -139,6 +145,8 @@ function changesSince(
   find: BatchAccess["find"],
 ): TableVersion | undefined {
   state.checkUsable(scope);
+  // Positions are those within one key, so a caller has to ask for each partition.
+  if (ownLayout(state, name) !== undefined) return undefined;
   const entry = state.entry(name);
   const steps = startOf(entry) === undefined ? stepsOf(entry) : undefined;
   if (entry !== undefined && steps === undefined) return undefined;

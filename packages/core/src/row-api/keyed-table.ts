@@ -23,7 +23,8 @@ import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
-import { defineOf, SQL_DEFAULT } from "../table/table-change.ts";
+import type { PartitionLayout } from "../table/partition-layout.ts";
+import { defineOf, SQL_DEFAULT, wantedOf } from "../table/table-change.ts";
 import type { ConflictPolicy, RowPolicy } from "../transaction/conflict-policy.ts";
 import { mergePolicy } from "../transaction/options.ts";
 import { andThen } from "../transaction/promise.ts";
@@ -41,6 +42,7 @@ import type {
 } from "../transaction/table-api.ts";
 import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
+import { routerOf } from "./partition-router.ts";
 import { columnsIn } from "./range-query.ts";
 import type { RuleKeeper } from "./rule-keeper.ts";
 import type { TableAccess, UsableState } from "./table-access.ts";
@@ -107,6 +109,7 @@ export class KeyedTable<
   readonly #name: string;
   readonly #type: SomeRowType;
   readonly #policy: RowPolicy;
+  /** Undefined for a partitioned table. */
   #open: TableAccess | undefined = undefined;
 
   /** @internal */
@@ -139,7 +142,7 @@ export class KeyedTable<
    */
   get<C extends keyof R = never>(key: Key, options?: ReadOptions<C>): Selected<R, NoInfer<C>> | undefined {
     this.#state.checkUsable(this.#scope);
-    const open = this.#opened();
+    const open = this.#openAt(key, false);
     const binding = this.#bind(open);
     const projection = options === undefined ? binding.all : binding.projection(columnsIn(options));
     const { rows } = open.table;
@@ -234,7 +237,7 @@ export class KeyedTable<
    */
   update(key: Key, changes: RowChanges<R, K>): boolean {
     this.#state.checkWritable(this.#scope);
-    const open = this.#opened();
+    const open = this.#openAt(key, true);
     const binding = this.#bind(open);
     if (open.hasRules)
       return this.#rules().update(open.table, binding, key, changes, this.#policy) as boolean;
@@ -269,7 +272,8 @@ export class KeyedTable<
    */
   delete(key: Key): void {
     this.#state.checkWritable(this.#scope);
-    return this.#delete(this.#bind(this.#opened()).keyOf(key), undefined);
+    const open = this.#openAt(key, true);
+    return this.#delete(open, this.#bind(open).keyOf(key), undefined);
   }
 
   /**
@@ -284,7 +288,7 @@ export class KeyedTable<
   page<T = never, C extends keyof R = never>(
     options: PageOptions<BoundOf<X["key"], T>, C> = {},
   ): Page<Selected<R, NoInfer<C>>> {
-    return pageOf(this.#ranges(), this.#type, "", options) as Page<Selected<R, C>>;
+    return pageOf(this.#ranges("", options), this.#type, "", options) as Page<Selected<R, C>>;
   }
 
   /**
@@ -296,7 +300,7 @@ export class KeyedTable<
    * ```
    */
   count<T = never>(range: RangeOptions<BoundOf<X["key"], T>> = {}): number {
-    return countOf(this.#ranges(), this.#type, "", range);
+    return countOf(this.#ranges("", range), this.#type, "", range);
   }
 
   /**
@@ -321,13 +325,54 @@ export class KeyedTable<
    */
   by<N extends I>(index: N): TableIndex<R, X["indexes"][N]> {
     return {
-      get: (value, options) => firstOf(this.#ranges(), this.#type, index, value, options) as never,
-      page: (options = {}) => pageOf(this.#ranges(), this.#type, index, options) as never,
-      count: (range = {}) => countOf(this.#ranges(), this.#type, index, range),
+      get: (value, options) => {
+        const prefix: readonly unknown[] = Array.isArray(value) ? value : [value];
+        return firstOf(this.#ranges(index, { prefix }), this.#type, index, prefix, options) as never;
+      },
+      page: (options = {}) => pageOf(this.#ranges(index, options), this.#type, index, options) as never,
+      count: (range = {}) => countOf(this.#ranges(index, range), this.#type, index, range),
       delete: (range) => this.#deleteRange(index, range),
     };
   }
 
+  /** Undefined unless the table is partitioned. */
+  #layout(): PartitionLayout | undefined {
+    return this.#open?.isCurrent ? undefined : this.#source.layout(this.#state, this.#name, this.#type);
+  }
+
+  /** The table, or the partition with the row of this key. */
+  #openAt(key: unknown, isWrite: boolean): TableAccess {
+    const layout = this.#layout();
+    if (layout === undefined) return this.#opened();
+    return this.#openPartition(layout, routerOf(layout, this.#type).ofKey(key), isWrite);
+  }
+
+  #openForRow(row: object): TableAccess {
+    const layout = this.#layout();
+    if (layout === undefined) return this.#opened();
+    return this.#openPartition(layout, routerOf(layout, this.#type).ofRow(row), true);
+  }
+
+  #openToDelete(key: KeyValue): TableAccess {
+    const layout = this.#layout();
+    if (layout === undefined) return this.#opened();
+    return this.#openPartition(layout, layout.numberOfKey(this.#type.keyColumn, key), true);
+  }
+
+  #openPartition(layout: PartitionLayout, number: number | undefined, isWrite: boolean): TableAccess {
+    const { keyColumn, schema } = this.#type;
+    const key = this.#partitionKey(layout, number, isWrite);
+    if (key === undefined) return this.#source.spread(this.#state, layout, keyColumn);
+    return this.#source.open(this.#state, key, keyColumn, schema);
+  }
+
+  /** Undefined if the operation may concern several partitions. */
+  #partitionKey(layout: PartitionLayout, number: number | undefined, isWrite: boolean): string | undefined {
+    const isInOne = number !== undefined || (layout.isCopied && !isWrite);
+    return isInOne ? this.#source.partition(this.#state, layout, number) : undefined;
+  }
+
+  /** Only for a table that is not partitioned. */
   #opened(): TableAccess {
     const known = this.#open;
     if (known?.isCurrent) return known;
@@ -337,11 +382,11 @@ export class KeyedTable<
   }
 
   #openToAdd(row: object): TableAccess {
-    const open = this.#opened();
+    const open = this.#openForRow(row);
     if (!this.#type.isDeclaring || open.table.definition !== undefined) return open;
     // A row that is refused must not declare the table.
     checkRow(this.#type, row, this.#name);
-    return this.#declare(open) ? this.#opened() : open;
+    return this.#declare(open) ? this.#openForRow(row) : open;
   }
 
   /** The rules also supply the defaults that only the row type or SQL has. */
@@ -357,13 +402,20 @@ export class KeyedTable<
   }
 
   /** The indexes of a declared table serve a row type with another key too. */
-  #ranges(): TableAccess {
+  #ranges(index: string, range: RangeOptions, isWrite = false): TableAccess {
     const state = this.#state;
     state.checkUsable(this.#scope);
     if (this.#open?.isCurrent === true && this.#open.table.definition !== undefined) return this.#open;
-    const declared = this.#source.declared(state, this.#name);
-    if (declared === undefined || declared.keyColumn === this.#type.keyColumn) return this.#opened();
-    return this.#source.open(state, this.#name, declared.keyColumn!, declared.schema);
+    const layout = this.#layout();
+    const key =
+      layout === undefined
+        ? this.#name
+        : this.#partitionKey(layout, routerOf(layout, this.#type).ofRange(index, range), isWrite);
+    if (key === undefined) return this.#source.spread(state, layout!);
+    const declared = this.#source.declared(state, key);
+    if (layout === undefined && (declared === undefined || declared.keyColumn === this.#type.keyColumn))
+      return this.#opened();
+    return this.#source.open(state, key, declared!.keyColumn!, declared!.schema);
   }
 
   #bind(open: TableAccess): CellBinding {
@@ -390,7 +442,7 @@ export class KeyedTable<
 
   #deleteRange(index: string, range: RangeOptions): number {
     this.#state.checkWritable(this.#scope);
-    const open = this.#ranges();
+    const open = this.#ranges(index, range, true);
     const selected = rowsIn(open, this.#type, index, range);
     open.heap?.checkHeap(selected.length * HEAP_BYTES.deletion);
     if (open.hasRules && selected.length > 0) {
@@ -401,18 +453,20 @@ export class KeyedTable<
     const rows = selected.map((found) => ({ key: keyOf(open.table, found), found }));
     const keyed = rows.filter(({ key }) => key !== null);
     // The row type may bring rules.
-    if (this.#type.rules !== undefined && keyed.length > 0 && this.#declare(open))
+    if (wantedOf(this.#type) !== undefined && keyed.length > 0 && this.#declare(open))
       return this.#deleteRange(index, range);
-    for (const { key, found } of keyed) this.#delete(key!, this.#opened() === open ? found : undefined);
+    for (const { key, found } of keyed) {
+      const holder = this.#openToDelete(key!);
+      this.#delete(holder, key!, holder === open ? found : undefined);
+    }
     return keyed.length;
   }
 
-  #delete(key: KeyValue, found: Found | undefined): void {
-    const open = this.#opened();
+  #delete(open: TableAccess, key: KeyValue, found: Found | undefined): void {
     if (open.hasRules)
       return this.#rules().delete(open.table, this.#bind(open), key, this.#policy) as undefined;
     if (!open.exists) open.noteRead();
-    else if (this.#declare(open)) return this.#delete(key, undefined);
+    else if (this.#declare(open)) return this.#delete(this.#openToDelete(key), key, undefined);
     else
       this.#writeUnread(open, new PendingRow(key, undefined, open.rowIdOf(found), this.#policy.onConflict));
   }
@@ -426,13 +480,11 @@ export class KeyedTable<
   /** The first write through a row type with indexes or a composite key declares the table. */
   #declare({ table }: TableAccess): boolean {
     if (!this.#type.isDeclaring || table.definition !== undefined) return false;
-    if (this.#source.declared(this.#state, this.#name) !== undefined) return false;
-    this.#source.define(
-      this.#state,
-      this.#name,
-      { ...defineOf(this.#type), isImplicit: true },
-      this.#type.rules,
-    );
+    // A partition is declared. A client needs its definition only to apply the defaults of the row type.
+    if (table.name !== this.#name && this.#type.rules === undefined) return false;
+    if (this.#source.declared(this.#state, table.name) !== undefined) return false;
+    const change = { ...defineOf(this.#type), isImplicit: true };
+    this.#source.define(this.#state, this.#name, change, wantedOf(this.#type));
     return true;
   }
 }

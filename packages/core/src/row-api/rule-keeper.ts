@@ -7,8 +7,8 @@ import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import type { TableRules } from "../row-codec/rules.ts";
-import type { TableDefinition } from "../table/definition.ts";
-import { type AlterOptions, type Define, sqlDefaultsOf } from "../table/table-change.ts";
+import { isGuarded, type TableDefinition } from "../table/definition.ts";
+import { type AlterOptions, type Define, sqlDefaultsOf, type Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
@@ -66,7 +66,9 @@ export interface RuleKeeper {
     options: WriteOptions | undefined,
     isRestore: boolean,
   ): MaybePromise<void>;
-  define(name: string, change: Define, wanted: TableRules | undefined): MaybePromise<void>;
+  define(name: string, change: Define, wanted: Wanted | undefined): MaybePromise<void>;
+  /** The commit fails unless the key then has the rules and the partitioning that it has now. */
+  guard(key: string): void;
   alter(name: string, options: AlterOptions): MaybePromise<void>;
   rewrite(name: string, rows: RecordBatch, key: readonly string[]): MaybePromise<void>;
   rename(from: string, to: string): MaybePromise<void>;
@@ -102,14 +104,14 @@ export function verifyReferences(tx: TransactionContext, { skipsDeferred = false
 }
 
 /**
- * Whether a write has to pass the rules. That includes rows which omit a required column with a default of
- * SQL.
+ * Whether a write has to pass the rules. That includes a write of a partitioned table, and rows which omit a
+ * required column with a default of SQL.
  *
  * @internal
  */
 export function needsRules(table: Omit<TableMetadata, "keyColumn"> | undefined, rows?: RecordBatch): boolean {
   if (table?.definition === undefined) return false;
-  if (table.definition.rules !== undefined) return true;
+  if (isGuarded(table.definition)) return true;
   return (
     rows !== undefined &&
     sqlDefaultsOf(table.schema).some(({ column }) => !rows.schema.names.includes(column))

@@ -43,7 +43,7 @@ export interface TableAccess {
   /** Called after a write that no read precedes, and whose conflict may be resolved (RW-23). */
   noteRowType(type: SomeRowType): void;
   /** Undefined in an embedded store. */
-  readonly heap?: HeapGuard;
+  readonly heap?: HeapGuard | undefined;
 }
 
 /** @internal */

@@ -54,6 +54,10 @@ export function describeTable(
     isDeclared: definition !== undefined,
     // The caller may change its copy.
     ...(definition?.rules === undefined ? {} : { rules: normalRules(definition.rules) }),
+    ...(definition?.partitioning && {
+      partitionBy: [...definition.partitioning.by],
+      partitions: definition.partitioning.count,
+    }),
   };
 }
 

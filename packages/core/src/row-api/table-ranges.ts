@@ -41,11 +41,11 @@ export function firstOf(
   open: TableAccess,
   type: SomeRowType,
   index: string,
-  value: unknown,
+  values: readonly unknown[],
   options: ReadOptions<PropertyKey> | undefined,
 ): object | undefined {
   const columns = columnsIn(options);
-  const query = builderOf(open, type, index)?.first(Array.isArray(value) ? value : [value]);
+  const query = builderOf(open, type, index)?.first(values);
   if (query === undefined) return undefined;
   const { table } = open;
   const found = open.select(table.indexNumber(index), query);

@@ -18,6 +18,13 @@ export interface TableSummary {
   readonly bytes: number;
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
+  /** Only for a partitioned table. The rows and bytes of a copied table are those of one copy. */
+  readonly partitions?: readonly PartitionSummary[];
+}
+
+/** @internal */
+export interface PartitionSummary extends Pick<TableSummary, "bytes" | "key" | "rows"> {
+  readonly number: number;
 }
 
 /** @internal */

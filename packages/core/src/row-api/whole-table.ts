@@ -103,6 +103,16 @@ class BatchSource implements TableSource {
 
   declared(): undefined {}
 
+  layout(): undefined {}
+
+  partition(): never {
+    throw new Error("Invariant: only a declared table has partitions");
+  }
+
+  spread(): never {
+    return this.partition();
+  }
+
   define(_: unknown, name: string): never {
     throw keepsNoDefinitions(name);
   }

@@ -24,7 +24,7 @@ const counterpartOf = memoize((type: SomeRowType): unknown => {
     const message = "Cannot use the row type: it must be a result of rowType";
     throw new KhonsuError("KHONSU_INVALID_OPTION", message);
   }
-  const { schema, isKeyArray, keyColumns, indexes, columnTypes, keyColumn, rules } = type;
+  const { schema, isKeyArray, keyColumns, indexes, columnTypes, keyColumn, rules, partitioning } = type;
   introduceTypes(schema.fields[0]!.type);
   return new RowType(
     schema,
@@ -33,5 +33,6 @@ const counterpartOf = memoize((type: SomeRowType): unknown => {
     columnTypes,
     keyColumn,
     rules,
+    partitioning,
   );
 });

@@ -15,6 +15,12 @@ import {
 } from "./column-types.ts";
 import { joinKey, keyNameOf } from "./composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
+import {
+  checkPartitionColumns,
+  type PartitionOptions,
+  partitioningOfOptions,
+  type WantedPartitioning,
+} from "./partitioning.ts";
 import { type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
 import { RowCodec } from "./row-codec.ts";
@@ -45,7 +51,9 @@ export interface IndexOptions<N extends string = string> {
   readonly unique?: boolean | undefined;
 }
 
-export interface RowTypeOptions<N extends string, K, I extends string> extends RuleOptions<N> {
+export interface RowTypeOptions<N extends string, K, I extends string>
+  extends RuleOptions<N>,
+    PartitionOptions<N> {
   /** The column, or the columns, whose values identify a row. They cannot be null. */
   readonly key: K;
   readonly indexes?: Readonly<Record<I, IndexOptions<N>>> | undefined;
@@ -106,7 +114,14 @@ export function rowType(
   columns: Columns,
   options: RowTypeOptions<string, string | readonly string[], string>,
 ): unknown {
-  warnOfUnknownOptions("rowType", options, ["key", "indexes", "references", "checks"]);
+  warnOfUnknownOptions("rowType", options, [
+    "key",
+    "indexes",
+    "references",
+    "checks",
+    "partitionBy",
+    "partitions",
+  ]);
   const defaults = Object.entries(columns).flatMap(([name, column]) =>
     "defaulted" in column ? [[name, column.by] as const] : [],
   );
@@ -119,6 +134,7 @@ export function rowType(
     described.map(({ type }) => type),
     undefined,
     rulesOfOptions(options, Object.fromEntries(defaults)),
+    partitioningOfOptions(options),
   );
 }
 
@@ -142,6 +158,8 @@ export class RowType<
   readonly indexes: Readonly<Record<string, Required<IndexOptions>>>;
   /** The defaults, references and checks; undefined if there are none. */
   readonly rules: TableRules | undefined;
+  /** The options `partitionBy` and `partitions`; undefined if the row type has neither. */
+  readonly partitioning: WantedPartitioning | undefined;
   /** Carries the types of keys and of index names. It has no value. */
   declare readonly types?: { readonly key: Key; readonly index: I; readonly values?: X };
   /** @internal */
@@ -177,6 +195,7 @@ export class RowType<
     types: readonly (ColumnType | undefined)[] = [],
     keyName?: string,
     rules?: TableRules,
+    partitioning?: WantedPartitioning,
   ) {
     super(given);
     const { schema } = this;
@@ -192,7 +211,14 @@ export class RowType<
       Object.entries(indexes).map(([name, index]) => [name, checkedIndex(schema, name, index)]),
     );
     this.rules = rules && withKnownColumns(schema, rules);
-    this.isDeclaring = names.length > 1 || Object.keys(indexes).length > 0 || rules !== undefined;
+    this.partitioning = partitioning;
+    const named = Object.entries(this.indexes).map(([name, { on, unique }]) => ({
+      name,
+      on,
+      unique: unique!,
+    }));
+    checkPartitionColumns(schema, names, named, partitioning?.by ?? []);
+    this.isDeclaring = names.length > 1 || named.length > 0 || (rules ?? partitioning) !== undefined;
     this.mayRoundKeys = this.#positions.some((position) =>
       DataType.isTimestamp(schema.fields[position]!.type),
     );
@@ -212,6 +238,7 @@ export class RowType<
       [],
       this.keyColumn,
       this.rules,
+      this.partitioning,
     ) as SomeRowType;
     this.#storedType.givenTypes = this.columnTypes;
     return this.#storedType;

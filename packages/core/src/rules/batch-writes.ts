@@ -52,13 +52,9 @@ export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean
     // The conflicts of these rows certify the stored cells.
     yield* writeChanges(write, { deleted: [], puts: rows, isPartial: true, isInsert: () => false });
   } else {
-    if (olds !== undefined) store.guardRange(table.name, ALL_ROWS);
-    store.add(
-      table.name,
-      rows,
-      { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true },
-      isUpsert,
-    );
+    if (olds !== undefined) yield* wait(store.guardRange(table.name, ALL_ROWS));
+    const byKey = { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true };
+    yield* wait(store.add(table.name, rows, byKey, isUpsert));
   }
   if (olds === undefined || !table.mayLoseValues) return;
   const read = table.readerOf(rows);
@@ -94,7 +90,7 @@ export function* putBatch(
   const rows = yield* withDefaults(store, table, conformGiven(table, given));
   for (const obligation of new CheckedBatches(table).add(rows).obligations()) obligations.add(obligation);
   const stored = table.rules.referrers.length === 0 ? [] : yield* guardedRows(store, table.name);
-  store.put(table.name, rows, optionsFor(table, options));
+  yield* wait(store.put(table.name, rows, optionsFor(table, options)));
   if (stored.length === 0) return;
   store.heap?.checkHeap(
     stored.reduce((sum, { numRows }) => sum + numRows, rows.numRows) * HEAP_BYTES.mappedKey,
@@ -138,7 +134,7 @@ export function* replaceBatch(
   yield* writeChanges(write, changes);
   if (changes.puts.numRows < after.numRows) {
     const byKey = { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true };
-    store.add(table.name, after, byKey, before.numRows > 0);
+    yield* wait(store.add(table.name, after, byKey, before.numRows > 0));
   }
   const [readOld, readNew] = [table.readerOf(before), table.readerOf(after)];
   const oldOf = (row: number) => (row < before.numRows ? readOld(row) : undefined);

@@ -21,9 +21,16 @@ export async function defineTables(
     types.flatMap(([, { rules }]) => rules?.references.map(({ table }) => table) ?? []),
   );
   // A parent needs its columns and indexes before a reference to it, but not its own references.
-  for (const [name, { schema, keyColumns: key, indexes, rules }] of types) {
+  for (const [name, { schema, keyColumns: key, indexes, rules, partitioning }] of types) {
     if (!parents.has(name)) continue;
-    await tx.defineTable(name, { schema, key, indexes, defaults: defaultOptionsOf(rules) });
+    await tx.defineTable(name, {
+      schema,
+      key,
+      indexes,
+      defaults: defaultOptionsOf(rules),
+      partitionBy: partitioning?.by,
+      partitions: partitioning?.count,
+    });
   }
   for (const [name, type] of types) await tx.defineTable(name, type);
 }

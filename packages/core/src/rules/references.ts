@@ -11,6 +11,7 @@ import { LOOKUPS_MAX } from "../row-api/batch-table.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { firstWith } from "../table/index-range.ts";
+import { andThen } from "../transaction/promise.ts";
 import { each, type Flow } from "./flow.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { type BoundReference, identityOf, isSameValue, RuledTable, valueIn } from "./ruled-table.ts";
@@ -176,9 +177,10 @@ export function* childrenOf(
   const found = yield* each(values, (value) => {
     const cells = child.cellsWith(bound, value);
     const query = { ...firstWith(layout.definition.name, layout.entryOf(cells, cells, value.length)), limit };
-    store.guardRange(child.name, query);
-    return store.use(child, (open) =>
-      open.select(bound.index, query, true).map((row) => cellsOf(open.table, row)),
+    return andThen(store.guardRange(child.name, query, layout.definition.on), () =>
+      store.use(child, (open) =>
+        open.select(bound.index, query, true).map((row) => cellsOf(open.table, row)),
+      ),
     );
   });
   return found.flat();

@@ -7,6 +7,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
+import { withCount } from "../row-codec/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import {
   type Check,
@@ -25,18 +26,28 @@ import {
   type Define,
   definitionRefusal,
   planTableChange,
+  type Wanted,
 } from "../table/table-change.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
 import { type Flow, wait } from "./flow.ts";
 import { referencesTo, verifyRows } from "./references.ts";
+import { alterPartitioning, refuseOtherPartitioning, repartition } from "./repartition.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";
 
 const NO_COLUMNS = new Schema([]);
 
 /** Makes the change, and adds the wanted rules that the table lacks. */
-export function* defineRules(store: RuleStore, name: string, change: Define, wanted: TableRules): Flow<void> {
+export function* defineRules(
+  store: RuleStore,
+  name: string,
+  change: Define,
+  given: Wanted | undefined,
+): Flow<void> {
+  const { rules: wanted = NO_RULES, partitioning } = given ?? {};
   const before = yield* wait(store.metadata(name));
+  if (partitioning !== undefined && before?.definition !== undefined)
+    refuseOtherPartitioning(name, before.definition.partitioning, partitioning);
   const stored = before?.definition?.rules ?? NO_RULES;
   const isGone = (column: string) =>
     change.reusesNames !== true && before?.definition?.retiredColumns.includes(column) === true;
@@ -65,8 +76,11 @@ export function* defineRules(store: RuleStore, name: string, change: Define, wan
     yield* setRules(store, name, rules);
     yield* linkParents(store, name, stored, rules);
   }
-  const table = yield* checkFit(store, name);
+  yield* checkFit(store, name);
+  if (partitioning !== undefined && before?.definition === undefined)
+    yield* repartition(store, name, withCount(partitioning), before === undefined);
   if (before === undefined || references.length + checks.length === 0) return;
+  const table = (yield* tableIn(store, name))!;
   yield* verifyRows(store, table, table.references.slice(stored.references.length));
 }
 
@@ -172,7 +186,7 @@ function* withParentColumns(store: RuleStore, child: string, reference: Referenc
 export function* setRules(store: RuleStore, name: string, rules: TableRules): Flow<void> {
   yield* wait(store.requireRules(name));
   const { key, indexes } = (yield* wait(store.metadata(name)))!.definition!;
-  store.guardRange(name, undefined);
+  yield* wait(store.guardRange(name, undefined));
   const added = indexesFor(rules, key, indexes);
   yield* wait(
     store.changeDefinition(name, {
@@ -267,7 +281,7 @@ export function* alterRules(store: RuleStore, name: string, options: AlterOption
         table.definition.indexes.some((index) => index.name === each && !index.unique),
     );
   yield* wait(store.requireRules(name));
-  store.guardRange(name, undefined);
+  yield* wait(store.guardRange(name, undefined));
   const dropIndexes = [...new Set([...change.dropIndexes, ...ownIndexes])];
   yield* wait(store.changeDefinition(name, { ...change, dropIndexes, rules, retiredRules: dropRules }));
   yield* setRules(store, name, rules);
@@ -275,6 +289,7 @@ export function* alterRules(store: RuleStore, name: string, options: AlterOption
     if (child.name !== name) yield* setRules(store, child.name, withParentRenamed(child.rules, name, nameOf));
   yield* linkParents(store, name, table.rules, rules);
   yield* checkFit(store, name);
+  yield* alterPartitioning(store, name, options);
 }
 
 function alteredRules(

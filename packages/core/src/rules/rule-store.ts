@@ -37,8 +37,9 @@ export interface RuleStore {
    * (TB-23).
    *
    * @param range undefined for only the columns and the definition
+   * @param on the columns of its index, which may show that only one partition has such rows
    */
-  guardRange(name: string, range: IndexRange | undefined): void;
+  guardRange(name: string, range: IndexRange | undefined, on?: readonly string[]): MaybePromise<void>;
   /**
    * Whether a row has these values in a unique index. If so, the commit fails only if none has them then.
    *
@@ -51,9 +52,9 @@ export interface RuleStore {
   readAll(name: string): MaybePromise<readonly RecordBatch[]>;
   /** As `Sequences.take`. */
   draw(sequence: Sequence, least: number, count: number): MaybePromise<number>;
-  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void;
+  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void>;
   /** @param rows undefined deletes the key */
-  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void;
+  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void>;
   replaceTable(
     name: string,
     rows: RecordBatch,
@@ -79,7 +80,7 @@ export function* tableIn(store: RuleStore, name: string): Flow<RuledTable | unde
 
 /** All rows, which no other commit may change before this one. */
 export function* guardedRows(store: RuleStore, name: string): Flow<readonly RecordBatch[]> {
-  store.guardRange(name, ALL_ROWS);
+  yield* wait(store.guardRange(name, ALL_ROWS));
   return yield* wait(store.readAll(name));
 }
 

@@ -9,21 +9,22 @@ import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
+import { tableOfKey } from "../partition-key.ts";
 import type { BatchChanges, RuleKeeper } from "../row-api/rule-keeper.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
-import { NO_RULES, type TableRules } from "../row-codec/rules.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
-import type { AlterOptions, Define } from "../table/table-change.ts";
+import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
 import { drawFree, generatedColumn, withDefaults } from "./defaults.ts";
-import { type Flow, run } from "./flow.ts";
+import { type Flow, run, wait } from "./flow.ts";
+import { PartitionedStore, type StoredTables } from "./partitioned-store.ts";
 import { type Obligation, Obligations } from "./references.ts";
 import { addRow, deleteRow, deleteRows, type RowWrite, updateRow, upsertRow } from "./row-writes.ts";
 import { alterRules, defineRules } from "./rule-changes.ts";
-import { atomically, policyFor, type RuleStore, tableIn } from "./rule-store.ts";
+import { atomically, policyFor, tableIn } from "./rule-store.ts";
 import { type Filler, RuledTable } from "./ruled-table.ts";
 import {
   dropTable,
@@ -35,15 +36,15 @@ import {
 } from "./whole-tables.ts";
 
 /** @internal */
-export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKeeper {
-  readonly store: S;
+export class TransactionRules<S extends StoredTables = StoredTables> implements RuleKeeper {
+  readonly store: PartitionedStore<S>;
   readonly #obligations: Obligations;
   /** If so, no reference has changed since its obligations were added. */
   #hasOnlyRowWrites = true;
 
-  constructor(store: S) {
-    this.store = store;
-    this.#obligations = new Obligations(store);
+  constructor(stored: S) {
+    this.store = new PartitionedStore(stored);
+    this.#obligations = new Obligations(this.store);
   }
 
   insert(
@@ -99,7 +100,7 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
 
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void> {
     const plain = () => this.store.add(name, rows, policy, isUpsert);
-    return this.#write(name, policy, (write) => addBatch(write, rows, isUpsert), plain);
+    return this.#write(name, policy, (write) => addBatch(write, rows, isUpsert), plain, rows);
   }
 
   put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void> {
@@ -124,6 +125,7 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
           `Cannot change ${JSON.stringify(name)}: it was dropped`,
         );
       },
+      after.numRows > 0 ? after : before,
     );
   }
 
@@ -140,8 +142,12 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
     );
   }
 
-  define(name: string, change: Define, wanted: TableRules | undefined): MaybePromise<void> {
-    return this.#atomically(name, defineRules(this.store, name, change, wanted ?? NO_RULES));
+  define(name: string, change: Define, wanted: Wanted | undefined): MaybePromise<void> {
+    return this.#atomically(name, defineRules(this.store, name, change, wanted));
+  }
+
+  guard(key: string): void {
+    this.store.guardRules(key);
   }
 
   alter(name: string, options: AlterOptions): MaybePromise<void> {
@@ -218,23 +224,29 @@ export class TransactionRules<S extends RuleStore = RuleStore> implements RuleKe
     nullFields: RowWrite["nullFields"],
   ): RowWrite {
     const { store } = this;
-    const table = RuledTable.of(name, schema, definition!);
+    const table = RuledTable.of(tableOfKey(name), schema, definition!);
     assertKeyedBy(definition, table.keyColumn, type.keyColumn, name);
-    store.guardRules(name);
+    // A `SpreadTable` guards the partitions that it opens.
+    if (name !== table.name || definition!.partitioning === undefined) store.guardRules(name);
     return { store, obligations: this.#obligations, table, policy: policyFor(table, policy), nullFields };
   }
 
-  /** @param undeclared makes the write if the table turns out to have no definition */
+  /**
+   * @param undeclared makes the write if the table turns out to have no definition
+   * @param rows some that the write concerns
+   */
   #write(
     name: string,
     policy: ConflictPolicy,
     flowOf: (write: RowWrite) => Flow<void>,
-    undeclared: () => void,
+    undeclared: () => MaybePromise<void>,
+    rows?: RecordBatch,
   ): MaybePromise<void> {
     const [store, obligations] = [this.store, this.#obligations];
     function* write(): Flow<void> {
+      if (rows !== undefined) store.expect(name, rows);
       const table = yield* tableIn(store, name);
-      if (table === undefined) undeclared();
+      if (table === undefined) yield* wait(undeclared());
       else
         yield* flowOf({ store, obligations, table, policy: policyFor(table, policy), nullFields: undefined });
     }

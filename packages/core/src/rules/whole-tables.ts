@@ -7,6 +7,7 @@ import type { TableDefinition } from "../table/definition.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
 import { type Flow, wait } from "./flow.ts";
+import type { PartitionedStore } from "./partitioned-store.ts";
 import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";
 import { checkFit, indexesFor, linkParents, setRules } from "./rule-changes.ts";
 import { ALL_ROWS, guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
@@ -15,7 +16,7 @@ import type { RuledTable } from "./ruled-table.ts";
 export function* dropTable(store: RuleStore, name: string, options: WriteOptions | undefined): Flow<void> {
   const table = yield* tableIn(store, name);
   yield* refuseReferred(store, table);
-  store.put(name, undefined, optionsFor(table, options));
+  yield* wait(store.put(name, undefined, optionsFor(table, options)));
   yield* linkParents(store, name, table?.rules ?? NO_RULES, NO_RULES);
 }
 
@@ -78,7 +79,13 @@ export function* rewriteTable(
   key: readonly string[],
 ): Flow<void> {
   const old = (yield* wait(store.metadata(name)))?.definition;
-  const { indexes = [], retiredColumns = [], retiredIndexes = [], rules = NO_RULES } = old ?? {};
+  const {
+    indexes = [],
+    retiredColumns = [],
+    retiredIndexes = [],
+    rules = NO_RULES,
+    partitioning,
+  } = old ?? {};
   const has = (column: string) => rows.schema.names.includes(column);
   const kept = rulesIfAny({ ...rules, defaults: rules.defaults.filter(({ column }) => has(column)) });
   const definition = {
@@ -86,8 +93,9 @@ export function* rewriteTable(
     indexes,
     retiredColumns: retiredColumns.filter((each) => !has(each)),
     retiredIndexes,
+    ...(partitioning && { partitioning }),
   };
-  store.guardRange(name, ALL_ROWS);
+  yield* wait(store.guardRange(name, ALL_ROWS));
   yield* replaceTable(
     store,
     name,
@@ -99,10 +107,10 @@ export function* rewriteTable(
 
 /**
  * Like `replaceTable`, but it verifies nothing, changes no other table, and keeps the referrers of the
- * target.
+ * target. A marker and each partition are restored separately.
  */
 export function* restoreTable(
-  store: RuleStore,
+  store: PartitionedStore,
   name: string,
   rows: RecordBatch,
   definition: TableDefinition | undefined,
@@ -113,8 +121,7 @@ export function* restoreTable(
   const own = definition?.rules ?? NO_RULES;
   const referrers = [...new Set([...own.referrers, ...(old?.rules.referrers ?? [])])];
   const rules = definition && rulesIfAny({ ...own, referrers });
-  if (rules !== undefined) yield* wait(store.requireRules(name));
-  yield* wait(store.replaceTable(name, rows, definition && { ...definition, rules }, options));
+  yield* store.restoreKey(name, rows, definition && { ...definition, rules }, options);
 }
 
 /** Verifies a table after a restore, and lists it among the referrers of its parents. */
@@ -140,7 +147,7 @@ export function* renameTable(store: RuleStore, from: string, to: string): Flow<v
     yield* wait(store.metadata(to));
     yield* wait(store.requireRules(to));
   }
-  store.put(from, undefined, { onConflict: "fail" });
+  yield* wait(store.put(from, undefined, { onConflict: "fail" }));
   yield* wait(
     store.replaceTable(to, rows, rules ? { ...definition!, rules: renamed(rules) } : definition, {
       onConflict: "fail",

@@ -12,18 +12,22 @@ import { batchesOfContents, definitionOf, type Value } from "../engine/value.ts"
 import { CommitConflict, writeConflict } from "../isolation/commit-conflict.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { Version } from "../isolation/version-chain.ts";
+import { isPartitionKey } from "../partition-key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { changeDefinition, requireDefinitions } from "../row-api/definition-writes.ts";
+import { ownLayout, spreadTable } from "../row-api/embedded-partitions.ts";
 import { readMetadata } from "../row-api/embedded-tables.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
+import type { StoredTables } from "../rules/partitioned-store.ts";
 import { ALL_ROWS, type RuleStore } from "../rules/rule-store.ts";
 import type { RuledTable, Sequence } from "../rules/ruled-table.ts";
 import type { OwnCommit, Sequences } from "../rules/sequences.ts";
 import type { TransactionRules } from "../rules/transaction-rules.ts";
-import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
+import { encodeDefinition, isGuarded, type TableDefinition } from "../table/definition.ts";
 import type { IndexRange } from "../table/index-range.ts";
+import { missingPartition, type PartitionLayout } from "../table/partition-layout.ts";
 import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -38,7 +42,7 @@ interface Guard {
   readonly version: Version<Value> | undefined;
   /** The commit since which the rows must be as they were read. */
   readonly asOf: number;
-  /** Undefined if it had no rules when the transaction first wrote it. */
+  /** Undefined if it had no rules or partitions when the transaction first wrote it. */
   readonly definition: TableDefinition | undefined;
   /** Defined if the table must not be replaced either. */
   ranges: readonly IndexRange[] | undefined;
@@ -50,7 +54,7 @@ const SEARCHED_MAX = 8;
 
 const byName = (guards: readonly Guard[]) => new Map(guards.map((guard) => [guard.name, guard]));
 
-export class EmbeddedRuleStore implements RuleStore {
+export class EmbeddedRuleStore implements StoredTables {
   readonly isLocal = true;
   readonly heap = undefined;
   guards: readonly Guard[] = NONE;
@@ -124,6 +128,25 @@ export class EmbeddedRuleStore implements RuleStore {
     return step(this.#open(table));
   }
 
+  layoutOf(name: string): PartitionLayout | undefined {
+    return ownLayout(this.#state, name);
+  }
+
+  nearby(): undefined {}
+
+  visit(): void {}
+
+  misplaced(layout: PartitionLayout, key: string): unknown {
+    return missingPartition(layout, key);
+  }
+
+  useSpread<T>(table: RuledTable, layout: PartitionLayout, step: (open: TableAccess) => T): T {
+    const open = spreadTable(this.#state, layout, table.keyColumn, (key) => this.#guardOf(key));
+    // As in `#open`.
+    if (!haveSameText(open.table.definition, table.definition)) throw writeConflict(table.name).toError();
+    return step(open);
+  }
+
   readAll(name: string): readonly RecordBatch[] {
     return batchesOfContents(readContents(this.#state, this.#state.scope, name, true)!);
   }
@@ -181,7 +204,7 @@ export class EmbeddedRuleStore implements RuleStore {
     const state = this.#state;
     const version = state.visible(name);
     const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
-    const definition = isWritten ? undefined : definitionWithRules(version?.value);
+    const definition = isWritten ? undefined : guardedDefinitionOf(version?.value);
     guard = { name, version, asOf: state.snapshot, definition, ranges: undefined, parents: NONE };
     this.guards = appended(this.guards, guard);
     if (this.guards.length > SEARCHED_MAX) this.#guardsByName ??= byName(this.guards);
@@ -206,9 +229,9 @@ export function replaceTable(
   put(state, key, value, options);
 }
 
-function definitionWithRules(value: Value | undefined): TableDefinition | undefined {
+function guardedDefinitionOf(value: Value | undefined): TableDefinition | undefined {
   const definition = definitionOf(value);
-  return definition?.rules === undefined ? undefined : definition;
+  return isGuarded(definition) ? definition : undefined;
 }
 
 function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undefined): boolean {
@@ -222,7 +245,7 @@ function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undef
  */
 export function certifyRules(state: TransactionState): void {
   const { manager } = state.host;
-  const store = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store;
+  const store = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store.stored;
   for (const guard of store?.guards ?? NONE) {
     if (isKept(guard, manager.store.find(guard.name))) continue;
     throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", { kind: "read-write", key: guard.name });
@@ -230,10 +253,16 @@ export function certifyRules(state: TransactionState): void {
   const { entries } = state.writes;
   for (let i = 0; i < entries.length; i++) {
     const { key, operation } = entries[i]!;
-    const hasRules = definitionWithRules(manager.findTable(key)?.value) !== undefined;
-    if (hasRules && operation.kind !== "ensure" && store?.findGuard(key) === undefined)
+    if (operation.kind !== "ensure" && needsGuard(state, key) && store?.findGuard(key) === undefined)
       throw writeConflict(key);
   }
+}
+
+/** A partition without rules needs none while it has the definition that the transaction has seen (PT-4). */
+function needsGuard(state: TransactionState, key: string): boolean {
+  const newest = guardedDefinitionOf(state.host.manager.findTable(key)?.value);
+  if (!isPartitionKey(key)) return newest !== undefined;
+  return newest?.rules !== undefined || !haveSameText(newest, guardedDefinitionOf(state.visible(key)?.value));
 }
 
 function isKept(
@@ -242,7 +271,7 @@ function isKept(
 ): boolean {
   const table = newest?.value;
   const isReplaced = newest !== undefined && newest.timestamp > asOf;
-  if (!haveSameText(definition, definitionWithRules(table)) || (isReplaced && ranges !== undefined))
+  if (!haveSameText(definition, guardedDefinitionOf(table)) || (isReplaced && ranges !== undefined))
     return false;
   if (!(table instanceof Table)) return parents.length === 0;
   if (!isReplaced && table.timestamp <= asOf) return true;

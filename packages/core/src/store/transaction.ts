@@ -14,19 +14,22 @@ import {
   definitionOf,
 } from "../engine/value.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
-import { checkKey } from "../key.ts";
+import { checkKey, checkTableKey } from "../key.ts";
+import { tableOfKey } from "../partition-key.ts";
 import { append, upsert } from "../row-api/added-rows.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { changeDefinition } from "../row-api/definition-writes.ts";
 import {
-  EMBEDDED_TABLES,
-  embeddedBatches,
-  readMetadata,
+  ownLayout,
+  readRows,
   rulesOf,
-  storedRowType,
-} from "../row-api/embedded-tables.ts";
+  spreadTable,
+  withPartitionRows,
+} from "../row-api/embedded-partitions.ts";
+import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "../row-api/embedded-tables.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
+import { listWithPartitions } from "../row-api/partitioned-values.ts";
 import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
 import { describeTable } from "../row-api/table-metadata.ts";
 import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
@@ -35,8 +38,9 @@ import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
-import type { TableDefinition } from "../table/definition.ts";
+import { isGuarded, type TableDefinition } from "../table/definition.ts";
 import { FIRST, LAST } from "../table/index-range.ts";
+import { notForPartitions } from "../table/partition-layout.ts";
 import {
   type AlterOptions,
   alterOf,
@@ -44,7 +48,7 @@ import {
   type DefineOptions,
   strictDefineOf,
   type TableOptions,
-  wantedRulesOf,
+  wantedOf,
 } from "../table/table-change.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import { mergePolicy, upsertPolicy } from "../transaction/options.ts";
@@ -103,7 +107,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const { status, writes } = this.#state;
     if (status !== "committed" && status !== "committing") return [];
     const isIgnored = (entry: Entry) => entry.isIgnored || stepsOf(entry)?.onlyRows?.hasIgnored === true;
-    return writes.entries.filter(isIgnored).map((entry) => entry.key);
+    return [...new Set(writes.entries.filter(isIgnored).map(({ key }) => tableOfKey(key)))];
   }
 
   /**
@@ -119,7 +123,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    *   `KHONSU_STORAGE_FAILED`.
    */
   read(key: string): RecordBatch | undefined {
-    const value = readContents(this.#state, this.#scope, key);
+    const value = readRows(this.#state, this.#scope, key);
     return value === undefined ? undefined : batchOfContents(value);
   }
 
@@ -133,7 +137,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * ```
    */
   readTable(key: string): Table | undefined {
-    const value = readContents(this.#state, this.#scope, key);
+    const value = readRows(this.#state, this.#scope, key);
     return value === undefined ? undefined : arrowTableOf(value);
   }
 
@@ -162,7 +166,9 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   version(key: string): CommitTimestamp | undefined {
     this.#state.checkUsable(this.#scope);
-    return timestampOf(this.#state, readCommitted(this.#state, key));
+    const version = readCommitted(this.#state, key);
+    refusePartitioned(this.#state, key, "version");
+    return timestampOf(this.#state, version);
   }
 
   /**
@@ -176,7 +182,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`.
    */
   scan(options: ScanOptions = {}): IterableIterator<readonly [string, RecordBatch]> {
-    return scan(this.#state, this.#scope, options, batchOfContents);
+    const [state, scope] = [this.#state, this.#scope];
+    return scan(state, scope, options, (stored, key) =>
+      batchOfContents(withPartitionRows(state, scope, key, stored)),
+    );
   }
 
   /**
@@ -192,7 +201,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     const rows = toRecordBatch(batch);
     if (needsRulesIn(this.#state, key, rows)) rulesOf(this.#state).put(key, rows, options);
     else put(this.#state, key, rows, options);
@@ -208,7 +217,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   delete(key: string, options?: WriteOptions): void {
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     if (needsRulesIn(this.#state, key)) rulesOf(this.#state).put(key, undefined, options);
     else put(this.#state, key, undefined, options);
   }
@@ -224,7 +233,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     const policy = mergePolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     try {
       const batch = toRecordBatch(rows);
       if (needsRulesIn(this.#state, key, batch)) rulesOf(this.#state).add(key, batch, policy, false);
@@ -247,7 +256,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     const policy = upsertPolicy(this.#state.policy, options);
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     try {
       const batch = toRecordBatch(rows);
       if (needsRulesIn(this.#state, key, batch)) rulesOf(this.#state).add(key, batch, policy, true);
@@ -301,7 +310,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): KeyedTable<Row, string, unknown> {
     const state = this.#state;
     state.checkUsable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     const used = type ? ownRowType(type) : storedRowType(state, key);
     return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
   }
@@ -324,16 +333,16 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     options?: DefineOptions,
   ): void {
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     const change = strictDefineOf(type, options);
-    const wanted = wantedRulesOf(type as SomeRowType | TableOptions);
+    const wanted = wantedOf(type as SomeRowType | TableOptions);
     if (wanted !== undefined || needsRulesIn(this.#state, key))
       rulesOf(this.#state).define(key, change, wanted);
     else changeDefinition(this.#state, key, change);
   }
 
   /**
-   * Renames and drops columns of a declared table, and drops indexes.
+   * Renames and drops columns of a declared table, drops indexes, and changes its partitioning.
    *
    * @example
    * ```ts
@@ -343,7 +352,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   override alterTable(key: string, options: AlterOptions): void {
     this.#state.checkWritable(this.#scope);
-    checkKey(key);
+    checkTableKey(key);
     const change = alterOf(options);
     if (altersRules(options) || needsRulesIn(this.#state, key)) rulesOf(this.#state).alter(key, options);
     else changeDefinition(this.#state, key, change);
@@ -364,7 +373,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     const metadata = readMetadata(state, key);
     if (metadata?.keyColumn === undefined)
       return metadata && describeTable(metadata, readContents(state, this.#scope, key, true)!.numRows);
-    const open = OpenTable.of(state, key, metadata.keyColumn, metadata.schema);
+    const layout = ownLayout(state, key);
+    const open = layout
+      ? spreadTable(state, layout)
+      : OpenTable.of(state, key, metadata.keyColumn, metadata.schema);
     const rowCount = open.count(0, { index: "", low: FIRST, high: LAST });
     // Buffered deletions have columns, but create no table.
     const isAbsent = rowCount === 0 && definingValue(state, key) === undefined && !this.has(key);
@@ -388,9 +400,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   ): void {
     const state = this.#state;
     state.checkWritable(this.#scope);
-    checkKey(key);
+    if (isRestore) checkKey(key);
+    else checkTableKey(key);
     const batch = toRecordBatch(rows);
-    if (definition?.rules !== undefined || needsRulesIn(state, key))
+    if (isGuarded(definition) || needsRulesIn(state, key))
       rulesOf(state).replaceTable(key, batch, definition, options, isRestore);
     else replaceTable(state, key, batch, definition, options);
   }
@@ -424,6 +437,10 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
 
   /** @internal */
   listTables(options: ListOptions = {}): TableSummary[] {
+    return listWithPartitions(options, (each) => this.#listStored(each)) as TableSummary[];
+  }
+
+  #listStored(options: ListOptions): TableSummary[] {
     const { bytesMin = 0 } = options;
     const tables: TableSummary[] = [];
     const found: Iterable<readonly [string, Contents | undefined]> =
@@ -469,6 +486,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
    */
   ensure(key: string): void {
     this.#state.checkWritable(this.#scope);
+    refusePartitioned(this.#state, key, "ensure");
     ensure(this.#state, key);
   }
 
@@ -507,6 +525,10 @@ function needsRulesIn(state: TransactionState, key: string, rows?: RecordBatch):
   const value =
     state.rules === undefined && rows === undefined ? state.visible(key)?.value : definingValue(state, key);
   return value instanceof KeyedValue && needsRules(value, rows);
+}
+
+function refusePartitioned(state: TransactionState, key: string, method: string): void {
+  if (state.host.hasDefinitions && ownLayout(state, key) !== undefined) throw notForPartitions(key, method);
 }
 
 /** A refusal, such as that of a duplicate, reveals a commit as a read does (IS-12). */

@@ -2,7 +2,9 @@
 
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
+import { tableOfKey } from "../partition-key.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
+import { isPartitionCount, type Partitioning } from "../row-codec/partitioning.ts";
 import { normalRules } from "../row-codec/rule-options.ts";
 import type { TableRules } from "../row-codec/rules.ts";
 
@@ -23,10 +25,12 @@ export interface TableDefinition {
   readonly retiredIndexes: readonly string[];
   /** Undefined if the table has no rule, and no other table refers to it. */
   readonly rules?: TableRules | undefined;
+  /** The marker and all partitions of a table have the same definition (PT-2). */
+  readonly partitioning?: Partitioning | undefined;
 }
 
 const FORMAT = 1;
-/** Only a definition that needs it has this format, so that released clients can use all other tables. */
+/** Only a table with rules or partitions has this format, so that released clients can use all others. */
 const RULES_FORMAT = 2;
 
 /** The definition as text, for storages, logs and backups. Equal definitions give equal text. @internal */
@@ -34,8 +38,12 @@ export const encodeDefinition: (definition: TableDefinition) => string = memoize
   const { key, retiredColumns, retiredIndexes } = definition;
   const indexes = definition.indexes.map(({ name, on, unique }) => ({ name, on, unique }));
   const rules = definition.rules && normalRules(definition.rules);
-  const format = rules === undefined ? FORMAT : RULES_FORMAT;
-  return JSON.stringify({ format, key, indexes, retiredColumns, retiredIndexes, rules });
+  const partitioning = definition.partitioning && {
+    by: definition.partitioning.by,
+    count: definition.partitioning.count,
+  };
+  const format = (rules ?? partitioning) === undefined ? FORMAT : RULES_FORMAT;
+  return JSON.stringify({ format, partitioning, key, indexes, retiredColumns, retiredIndexes, rules });
 });
 
 /**
@@ -43,7 +51,7 @@ export const encodeDefinition: (definition: TableDefinition) => string = memoize
  * @internal
  */
 export function decodeDefinition(text: string): TableDefinition {
-  const { format, key, indexes, retiredColumns, retiredIndexes, rules } = parseObject(text);
+  const { format, partitioning, key, indexes, retiredColumns, retiredIndexes, rules } = parseObject(text);
   const isKnown = format === FORMAT || format === RULES_FORMAT;
   if (typeof format === "number" && !isKnown) {
     throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot read a table definition of format ${format}`);
@@ -51,15 +59,37 @@ export function decodeDefinition(text: string): TableDefinition {
   const areValid = isNames(key) && key.length > 0 && isNames(retiredColumns) && isNames(retiredIndexes);
   if (!isKnown || !areValid || !Array.isArray(indexes) || !indexes.every(isIndex)) throw malformed();
   const definition = { key, indexes, retiredColumns, retiredIndexes };
-  return format === FORMAT || rules === undefined ? definition : { ...definition, rules: decodeRules(rules) };
+  if (format === FORMAT) return definition;
+  return {
+    ...definition,
+    ...(rules === undefined ? {} : { rules: decodeRules(rules) }),
+    ...(partitioning === undefined ? {} : { partitioning: decodePartitioning(partitioning, key) }),
+  };
 }
 
-/** Whether an encoded definition has rules. Never throws. @internal */
-export function isTextWithRules(text: string): boolean {
+function decodePartitioning(parsed: unknown, key: readonly string[]): Partitioning {
+  const { by, count } = (parsed ?? {}) as Partial<Partitioning>;
+  if (!isNames(by) || !by.every((name) => key.includes(name)) || !isPartitionCount(count)) throw malformed();
+  return { by, count };
+}
+
+/** Whether writers have to name the definition under which they wrote (TB-19). @internal */
+export function isGuarded(definition: TableDefinition | undefined): boolean {
+  return definition !== undefined && (definition.rules ?? definition.partitioning) !== undefined;
+}
+
+/** Whether an encoded definition is that of a marker or a partition. Never throws. @internal */
+export function isTextWithPartitioning(text: string | undefined): text is string {
+  return text?.startsWith(PARTITIONING_PREFIX) === true;
+}
+
+/** Like `isGuarded`, for an encoded definition. Never throws. @internal */
+export function isGuardedText(text: string): boolean {
   return text.startsWith(RULES_PREFIX);
 }
 
 const RULES_PREFIX = `{"format":${RULES_FORMAT},`;
+const PARTITIONING_PREFIX = `${RULES_PREFIX}"partitioning":`;
 
 /** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the parsed JSON has the form of `TableRules` */
 export function decodeRules(parsed: unknown): TableRules {
@@ -109,7 +139,7 @@ export function constraintViolated(table: string, index: string, value: string |
     "KHONSU_CONSTRAINT_VIOLATED",
     `Cannot change ${JSON.stringify(table)}: ${why}`,
   );
-  return Object.assign(error, { table, index, value: value ?? "null" });
+  return Object.assign(error, { table: tableOfKey(table), index, value: value ?? "null" });
 }
 
 /** The indexed columns, and then the other columns of the key, which break ties (TB-9). */

@@ -9,6 +9,13 @@ import { memoize } from "../arrow/memoize.ts";
 import { positionsByName, storedName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
+import {
+  checkPartitionColumns,
+  checkPartitionOptions,
+  type PartitionOptions,
+  partitioningOfOptions,
+  type WantedPartitioning,
+} from "../row-codec/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
 import { normalRules, rulesOfOptions } from "../row-codec/rule-options.ts";
@@ -39,6 +46,13 @@ export interface AlterOptions {
   readonly dropDefaults?: readonly string[] | undefined;
   /** The next values of sequences, keyed by their columns. */
   readonly restartSequences?: Readonly<Record<string, number>> | undefined;
+  /**
+   * Rewrites the table with these partition columns, after the other changes. An empty array copies it to
+   * every partition, and null makes it an ordinary table.
+   */
+  readonly partitionBy?: readonly string[] | null | undefined;
+  /** Rewrites the table with this many partitions: a power of two up to 256. */
+  readonly partitions?: number | undefined;
   /** The constant SQL defaults in the metadata of columns, as text; null removes one. @internal */
   readonly sqlDefaults?: Readonly<Record<string, string | null>> | undefined;
 }
@@ -87,7 +101,7 @@ export interface DefineOptions {
 }
 
 /** An alternative to a row type for `defineTable`, for programs that learn the columns at run time. */
-export interface TableOptions extends DefineOptions, RuleOptions {
+export interface TableOptions extends DefineOptions, RuleOptions, PartitionOptions {
   /** Default: the columns that the table has. */
   readonly schema?: Schema | undefined;
   readonly key: string | readonly string[];
@@ -129,6 +143,8 @@ export function defineOf(type: DefiningType | TableOptions): Define {
     "defaults",
     "references",
     "checks",
+    "partitionBy",
+    "partitions",
   ]);
   const key = typeof type.key === "string" ? [type.key] : type.key;
   if (!isNames(key) || key.length === 0) throw invalid("key must be a column, or an array of columns");
@@ -137,11 +153,19 @@ export function defineOf(type: DefiningType | TableOptions): Define {
   return { kind: "define", schema, key: storable(key), indexes, reusesNames: type.reuseNames === true };
 }
 
-/** The rules that a call of `defineTable` adds. @internal */
-export function wantedRulesOf(
-  type: (DefiningType & Pick<SomeRowType, "rules">) | TableOptions,
-): TableRules | undefined {
-  return "keyColumns" in type ? type.rules : rulesOfOptions(type, type.defaults);
+/** The parts of a definition that the rules of the writer apply, and no `Define`. @internal */
+export interface Wanted {
+  readonly rules: TableRules | undefined;
+  readonly partitioning: WantedPartitioning | undefined;
+}
+
+/** What a call of `defineTable` asks for. Undefined if its `Define` has everything. @internal */
+export function wantedOf(type: (DefiningType & Wanted) | TableOptions): Wanted | undefined {
+  const { rules, partitioning } =
+    "keyColumns" in type
+      ? type
+      : { rules: rulesOfOptions(type, type.defaults), partitioning: partitioningOfOptions(type) };
+  return (rules ?? partitioning) === undefined ? undefined : { rules, partitioning };
 }
 
 const RULE_OPTIONS = [
@@ -157,12 +181,21 @@ const RULE_OPTIONS = [
  * @internal
  */
 export function altersRules(options: AlterOptions): boolean {
+  if (options.partitionBy !== undefined || options.partitions !== undefined) return true;
   return RULE_OPTIONS.some((name) => Object.keys(options[name] ?? {}).length > 0);
 }
 
 /** The change of the columns and indexes. `alterRules` completes it for a table with rules. @internal */
 export function alterOf(options: AlterOptions): Alter {
-  refuseUnknownOptions("alterTable", options, ["rename", "drop", "dropIndexes", ...RULE_OPTIONS]);
+  refuseUnknownOptions("alterTable", options, [
+    "rename",
+    "drop",
+    "dropIndexes",
+    "partitionBy",
+    "partitions",
+    ...RULE_OPTIONS,
+  ]);
+  checkPartitionOptions(options.partitionBy ?? undefined, options.partitions);
   const { dropRules = [], dropDefaults = [] } = options;
   if (!isNames(dropRules) || !isNames(dropDefaults))
     throw invalid("dropRules and dropDefaults must be arrays of names");
@@ -310,6 +343,7 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
     return false;
   });
   for (const index of indexes) checkedIndex(schema, index.name, { on: index.on, unique: index.unique });
+  checkPartitionColumns(schema, change.key, indexes, old?.partitioning?.by ?? []);
   if (old !== undefined && schema === table.schema && indexes.length === 0 && keepsRules(old, change))
     return undefined;
   const withNull = columnWithNull(table.schema, existing, () => table.batches());
@@ -327,6 +361,7 @@ function define(base: TableFacts | undefined, change: Define, name: string): Tab
     retiredColumns: retiredColumns.filter((each) => !added.some((field) => field.name === each)),
     retiredIndexes: retiredIndexes.filter((each) => !named.some((other) => other.name === each)),
     ...rulesAfter(old, change),
+    ...(old?.partitioning && { partitioning: old.partitioning }),
   };
   if (schema === table.schema) return { schema, sources: undefined, definition };
   const sources = fields.map((_, i) => (i < table.schema.fields.length ? i : -1));
@@ -444,6 +479,7 @@ function alter(base: TableFacts | undefined, change: Alter, name: string): Table
       ...new Set([...old.retiredIndexes, ...dropIndexes, ...indexNames.keys(), ...retiredRules]),
     ].filter((each) => !renameIndexes.some(([, to]) => to === each)),
     ...rulesAfter(old, change),
+    ...(old.partitioning && { partitioning: { ...old.partitioning, by: old.partitioning.by.map(nameOf) } }),
   };
   if (drop.length + renamed.size + sqlDefaults.size > 0)
     return { schema: new Schema(kept, schema.metadata), sources, definition };

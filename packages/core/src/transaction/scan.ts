@@ -7,6 +7,7 @@ import type { Contents, Value } from "../engine/value.ts";
 import { contains, type KeyRange } from "../isolation/predicate.ts";
 import type { RangeRead } from "../isolation/range-tracker.ts";
 import type { VersionChain } from "../isolation/version-chain.ts";
+import { isHiddenFrom } from "../partition-key.ts";
 import { type ScanPlan, scanPlan } from "./options.ts";
 import { readAllOf, readOwn } from "./reads.ts";
 import type { ScanOptions } from "./transaction-context.ts";
@@ -20,7 +21,7 @@ export function scan<T>(
   state: TransactionState,
   scope: number,
   options: ScanOptions,
-  present: (contents: Contents) => T,
+  present: (contents: Contents, key: string) => T,
   isLookup = false,
 ): IterableIterator<readonly [string, T]> {
   state.checkUsable(scope);
@@ -31,7 +32,7 @@ function* scanRange<T>(
   state: TransactionState,
   scope: number,
   { range, isReverse, limit }: ScanPlan,
-  present: (contents: Contents) => T,
+  present: (contents: Contents, key: string) => T,
   isLookup: boolean,
 ): Generator<readonly [string, T], void, undefined> {
   const { reads } = state.host.manager;
@@ -69,7 +70,7 @@ function* scanRange<T>(
     if (seen === undefined) seen = track(partUpTo(range, key, isReverse));
     else if (isReverse) seen.low = key;
     else seen.high = key;
-    yield [key, present(value)];
+    yield [key, present(value, key)];
     state.checkUsable(scope);
     // The next key is looked up only now, because keys may be added or removed while the consumer handles
     // this one.
@@ -92,8 +93,8 @@ function isBefore(a: string, b: string, isReverse: boolean): boolean {
 /** The keys that the transaction has written so far, within `range`, in order. */
 function ownKeys(state: TransactionState, range: KeyRange, isReverse: boolean): string[] {
   const keys: string[] = [];
-  for (const entry of state.writes.entries) {
-    if (entry.operation.kind !== "ensure" && contains(range, entry.key)) keys.push(entry.key);
+  for (const { key, operation } of state.writes.entries) {
+    if (operation.kind !== "ensure" && contains(range, key) && !isHiddenFrom(range, key)) keys.push(key);
   }
   keys.sort((a, b) => (isBefore(a, b, isReverse) ? -1 : 1));
   return keys;
@@ -106,7 +107,8 @@ function committedKeys(state: TransactionState, range: KeyRange, isReverse: bool
   const above = range.isHighIncluded ? `${range.high}\0` : range.high;
   const cursor = isReverse ? store.descend(above) : store.ascend(range.low);
   const next = (): VersionChain<Value> | undefined => {
-    const chain = cursor.next();
+    let chain = cursor.next();
+    while (chain !== undefined && isHiddenFrom(range, chain.key)) chain = cursor.next();
     return chain !== undefined && contains(range, chain.key) ? chain : undefined;
   };
   return { next };

@@ -139,4 +139,8 @@ export interface TableDescription {
   readonly isDeclared: boolean;
   /** The defaults, references and checks, and the tables that refer to this one. Absent if there are none. */
   readonly rules?: TableRules;
+  /** The partition columns, which are none for a copied table. Absent unless the table is partitioned. */
+  readonly partitionBy?: readonly string[];
+  /** The number of partitions. Absent unless the table is partitioned. */
+  readonly partitions?: number;
 }

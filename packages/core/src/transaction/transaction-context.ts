@@ -107,7 +107,10 @@ export interface TransactionContext {
     type: RowType<R, K, Key, I> | TableOptions,
     options?: DefineOptions,
   ): MaybePromise<void>;
-  /** Renames and drops columns and indexes of a declared table, drops rules, and restarts sequences. */
+  /**
+   * Renames and drops columns and indexes of a declared table, drops rules, restarts sequences, and changes
+   * the partitioning.
+   */
   alterTable(key: string, options: AlterOptions): MaybePromise<void>;
   /** The columns, key, indexes and number of rows; undefined if the key is absent. */
   describeTable(key: string): MaybePromise<TableDescription | undefined>;

@@ -21,7 +21,9 @@ import { type Cases, keysOf, look, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStore, SuiteStores } from "./store.ts";
 import { CONCURRENT_DEFINITION_CASES } from "./tables/concurrent-definition-cases.ts";
 import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
+import { CONVERSION_CASES } from "./tables/conversion-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
+import { PARTITION_CASES } from "./tables/partition-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
 import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
 import { REPLACE_CASES } from "./tables/replace-cases.ts";
@@ -59,6 +61,8 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...RANGE_CASES,
     ...RULE_CASES,
     ...RULE_CHANGE_CASES,
+    ...PARTITION_CASES,
+    ...CONVERSION_CASES,
   })) {
     test(name, async () => {
       const stores = await open();

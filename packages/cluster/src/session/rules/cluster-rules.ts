@@ -9,10 +9,13 @@ import {
   encodeQuery,
   type HeapGuard,
   type IndexRange,
+  layoutOf,
   type OwnCommit,
+  type PartitionLayout,
   type RuledTable,
   type RuleStore,
   Sequences,
+  type StoredTables,
   type TableAccess,
   type TableChange,
   type TableDefinition,
@@ -26,6 +29,7 @@ import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
 import { hashOfRules } from "../../shard/tables/rule-guards.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { spreadTable } from "../partitions/open-partition.ts";
 import { addRows } from "../tables/added-rows.ts";
 import { localTable } from "../tables/local-table.ts";
 import { ownMetadata } from "../tables/own-metadata.ts";
@@ -39,7 +43,7 @@ import { GuardLog, TableGuard } from "./guard-log.ts";
 /** The sessions of a client or of a node share their blocks. */
 const sequencesOf = memoize((_: ShardAccess) => new Sequences(true));
 
-export class ClusterRuleStore implements RuleStore {
+export class ClusterRuleStore implements StoredTables {
   readonly isLocal = false;
   readonly writes: RuleStore["writes"];
   readonly policy: ConflictPolicy;
@@ -128,10 +132,36 @@ export class ClusterRuleStore implements RuleStore {
   }
 
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {
+    return this.#run((operation) => step(this.#open(operation, table)));
+  }
+
+  useSpread<T>(table: RuledTable, layout: PartitionLayout, step: (open: TableAccess) => T): MaybePromise<T> {
+    return this.#run((operation) => {
+      if (!layout.fits(this.#state.layoutOf(table.name))) throw redefined(table.name);
+      return step(spreadTable(operation, layout, { metadata: table, onOpen: (key) => this.#guardOf(key) }));
+    });
+  }
+
+  #run<T>(attempt: (operation: TableOperation) => T): MaybePromise<T> {
     const operation = new TableOperation(this.#state);
-    const attempt = () => step(this.#open(operation, table));
     const first = operation.attempt(attempt);
     return first instanceof MissingRead ? operation.finish(attempt, first) : first;
+  }
+
+  layoutOf(name: string): PartitionLayout | undefined {
+    return this.#state.layoutOf(name);
+  }
+
+  nearby(layout: PartitionLayout): string | undefined {
+    return this.#state.layouts.nearby(layout);
+  }
+
+  visit({ keys }: PartitionLayout, number: number): void {
+    this.#state.layouts.visit(number, keys.length);
+  }
+
+  misplaced(layout: PartitionLayout, key: string): unknown {
+    return this.#state.layouts.misplaced(layout, key);
   }
 
   async readAll(name: string): Promise<readonly RecordBatch[]> {
@@ -159,6 +189,9 @@ export class ClusterRuleStore implements RuleStore {
     options: WriteOptions | undefined,
   ): Promise<void> {
     if (definition !== undefined) await requireDefinitions(this.#state, name);
+    const { layouts } = this.#state.host.known;
+    if (layoutOf(name, definition) !== undefined && !layouts.has(name))
+      layouts.set(name, { layout: undefined, isConfirmed: true });
     this.put(name, undefined, options);
     putOf(this.#state, name, declaredValue(name, rows, definition), options)();
   }
@@ -172,7 +205,7 @@ export class ClusterRuleStore implements RuleStore {
       const why = "first upgrade all nodes of the cluster, which have to be reachable once";
       throw new ClusterError(
         "KHONSU_STORAGE_FORMAT",
-        `Cannot change the rules of ${JSON.stringify(name)}: ${why}`,
+        `Cannot change the rules or partitions of ${JSON.stringify(name)}: ${why}`,
       );
     }
     this.#guards.hasMetRules = true;
@@ -196,10 +229,12 @@ export class ClusterRuleStore implements RuleStore {
     let guard = this.#guards.tables.get(key);
     if (guard !== undefined) return guard;
     const { isolation, reads, tables, writes } = this.#state;
-    // An earlier write has not passed the rules, so the table must have none.
+    // An earlier write has not passed the rules, so the table must have none, and the layout of that write.
     const isWritten = (writes.get(key)?.intent.kind ?? "ensure") !== "ensure";
-    const stored = isWritten ? undefined : tables.known(key)?.definition;
-    const definition = hashOfRules(stored && encodeDefinition(stored));
+    const stored = tables.known(key)?.definition;
+    const definition = isWritten
+      ? (this.#state.usedLayouts?.hashOf(key) ?? 0)
+      : hashOfRules(stored && encodeDefinition(stored));
     const since =
       isolation === "read-committed"
         ? (tables.metadataVersion(key) ?? reads.get(key)?.version ?? BEFORE_ANY)

@@ -1,6 +1,7 @@
 /** What the rules have relied on in a transaction on a cluster, for its commit (TB-23). */
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import { byCodeUnits, type RuleGuard } from "../../shard/transaction.ts";
+import type { Layouts } from "../partitions/layouts.ts";
 
 /** A shard tests each against the other commits. With more, the whole table has to stay unchanged. */
 const RANGES_MAX = 256;
@@ -38,10 +39,15 @@ export class GuardLog {
   readonly tables = new Map<string, TableGuard>();
   /** False while no table has or gets a rule. The commit then stays one that earlier releases can apply. */
   hasMetRules = false;
+}
 
-  /** Sorted by key. */
-  get sent(): RuleGuard[] {
-    const guards = this.hasMetRules ? Array.from(this.tables.values(), ({ sent }) => sent) : [];
-    return guards.sort((a, b) => byCodeUnits(a.key, b.key));
-  }
+/** The guards of a commit, sorted by key. Undefined if it has used neither rules nor partitions. */
+export function guardsToSend(
+  log: GuardLog | undefined,
+  layouts: Layouts | undefined,
+): RuleGuard[] | undefined {
+  if (log === undefined && layouts === undefined) return undefined;
+  const guards = layouts?.guards((key) => log?.tables.has(key) === true) ?? [];
+  if (log?.hasMetRules === true) for (const { sent } of log.tables.values()) guards.push(sent);
+  return guards.sort((a, b) => byCodeUnits(a.key, b.key));
 }

@@ -9,6 +9,7 @@ import {
   CheckedBatches,
   conformGiven,
   encodeDefinition,
+  isGuarded,
   type LoadOptions,
   needsRules,
   omittedBy,
@@ -43,6 +44,7 @@ export class CheckedUpload {
     if (mode === "replace") return undefined;
     const metadata = await transact((tx) => batchTableOf(tx, key)!.metadata());
     if (!needsRules(metadata, first)) return undefined;
+    if (metadata!.definition!.partitioning !== undefined) return "in memory";
     const table = RuledTable.of(key, metadata!.schema, metadata!.definition!);
     const { referrers } = table.rules;
     const has = (position: number) => first.schema.names.includes(table.schema.names[position]!);
@@ -81,21 +83,21 @@ export async function loadByRules(
   const { store } = rules;
   const refuse = (why: string) => refusal(key, why);
   if (mode === "replace") {
-    if (definition?.rules !== undefined && !isRestore) throw refuse("add the rules after the rows");
+    if (isGuarded(definition) && !isRestore) throw refuse("add the rules and partitions after the rows");
     return rules.replaceTable(key, empty, definition, given, isRestore);
   }
   if (mode !== "write" && mode !== "append" && mode !== "upsert") throw refuse(`there is no mode ${mode}`);
   const stored = (await store.metadata(key))?.definition;
   const table = checked?.batches.table;
-  if (stored?.rules !== undefined) {
+  if (isGuarded(stored)) {
     requireSameRules(key, table, stored);
     if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
     rules.oblige(checked!.batches.obligations(true));
   }
   const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
-  if (mode === "write") store.put(key, empty, options);
+  if (mode === "write") await store.put(key, empty, options);
   else
-    store.add(
+    await store.add(
       key,
       empty,
       (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options),

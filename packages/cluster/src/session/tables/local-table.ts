@@ -25,6 +25,7 @@ import {
   type IndexQuery,
   type IndexRange,
   isSameKeyName,
+  layoutOf,
   rangeRead,
   type SomeRowType,
   type TableAccess,
@@ -40,7 +41,7 @@ import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { reportedFeatures, versionOfShard } from "../reported-versions.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
-import { SHARD_TABLES, ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
+import { ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
 /** A partial record has a limited size, and beyond it whole rows cost a shard less than partial ones. */
@@ -70,12 +71,22 @@ function begun(state: ClusterState, name: string): LocalTable | undefined {
   return table?.begin() === true ? table : undefined;
 }
 
-/** The methods that `LocalTable` serves need neither a whole value nor a new definition. */
 const sourceOf = (table: LocalTable): TableSource<TableOperation> => ({
-  ...SHARD_TABLES,
   open: () => table,
   declared: () => table.metadata,
+  layout: () => undefined,
+  rules: ({ state }) => state.rules,
+  batches: notLocal,
+  define: notLocal,
+  partition: notLocal,
+  spread: notLocal,
 });
+
+function notLocal(): never {
+  throw new Error(
+    "Invariant: the handle of a local table only reads and writes the rows of one declared key",
+  );
+}
 
 function lacksCells({ cells }: PendingRow): boolean {
   return cells?.includes(undefined) === true;
@@ -132,6 +143,8 @@ class LocalTable implements TableAccess {
     const rows = value?.value.definition === undefined ? undefined : value.value.table;
     if (rows === undefined) return undefined;
     const table = new LocalTable(state, name, value!, rows);
+    // The transaction has now seen the marker, and goes to the partitions.
+    if (layoutOf(name, table.metadata.definition) !== undefined) return undefined;
     state.localTables = (state.localTables ?? new Map()).set(name, table);
     return table;
   }

@@ -12,8 +12,9 @@ import {
 import { rowPolicy } from "@khonsu/core/transactions";
 import { concatWidening, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
+import { spreadTable } from "../partitions/open-partition.ts";
+import { rowOfTable, valueOfTable } from "../partitions/table-values.ts";
 import { mergeOf } from "../write-intent.ts";
-import { findRow } from "./find-row.ts";
 import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
@@ -23,9 +24,10 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
   const { operations } = state;
   const policy = rowPolicy(state.policy, undefined);
   const schemaOf = () => certainOwnMetadata(state, key)!.schema;
+  const keysOf = () => [key, ...(state.layoutOf(key)?.keys ?? [])];
   const find: BatchAccess["find"] = async (keyColumn, keys, isLookup) => {
     const reads = keys.map((row) =>
-      operations.read(async () => findRow(state, key, keyColumn, schemaOf(), row, isLookup)),
+      operations.read(async () => rowOfTable(state, key, { keyColumn, schema: schemaOf() }, row, isLookup)),
     );
     const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
     // Under read committed the columns may change between two rows.
@@ -39,7 +41,7 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     defaultKey: policy.keyColumn,
     isLocal: false,
     heap: state.host,
-    isWritten: () => state.writes.get(key) !== undefined,
+    isWritten: () => keysOf().some((each) => state.writes.get(each) !== undefined),
     keepsInferredKeys: () => state.supportsTables(key),
     metadata: () =>
       operations.modify(
@@ -52,15 +54,18 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     find,
     select: (keyColumn, query, isLookup) =>
       new TableOperation(state).finish((operation) => {
-        const open = new ShardTable(operation, key, keyColumn, schemaOf());
+        const layout = state.layoutOf(key);
+        const open = layout
+          ? spreadTable(operation, layout, { keyColumn })
+          : new ShardTable(operation, key, keyColumn, schemaOf());
         const rows = open.select(open.table.indexNumber(query.index), query, isLookup);
         return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
       }),
-    readAll: (isLookup) => operations.read(() => state.value(key, isLookup)),
+    readAll: (isLookup) => operations.read(() => valueOfTable(state, key, isLookup)),
     verify: () =>
       operations.read(async () => {
-        const value = await state.value(key, true);
-        if (definitionOf(value) !== undefined) (value as Rows).verify(key);
+        for (const value of await Promise.all(keysOf().map((each) => state.value(each, true))))
+          if (definitionOf(value) !== undefined) (value as Rows).verify(key);
       }),
     changesSince: (since) => changesSince(state, key, since, find),
     write: (keyColumn, schema, changes) => {
@@ -81,7 +86,8 @@ async function changesSince(
   const found = await state.operations.read(async () => {
     // Under read committed a later write has to be based on the rows that were read (RW-11).
     const needsRows = state.isolation === "read-committed" && !state.isReadOnly;
-    if (needsRows || state.consistency === "available") return undefined;
+    // Positions are those within one key, so a caller has to ask for each partition.
+    if (needsRows || state.consistency === "available" || state.layoutOf(key) !== undefined) return undefined;
     const written = state.writes.get(key);
     if (written === undefined) return { seen: await state.tables.changesSince(key, since, []) };
     const [steps, table] = [mergeOf(written.intent), state.tables.known(key)];
@@ -94,6 +100,7 @@ async function changesSince(
     const seen = await state.tables.changesSince(key, since, keys ?? []);
     return { seen, own: { appended, keys, keyColumn: table.keyColumn!, isCurrent } };
   });
+  if (state.layoutOf(key) !== undefined) return undefined;
   if (found?.seen === undefined || found.own === undefined) return found?.seen;
   const { positions, schema } = found.seen;
   const { appended, isCurrent, keyColumn, keys } = found.own;

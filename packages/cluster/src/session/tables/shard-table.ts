@@ -21,18 +21,17 @@ import {
   type SomeRowType,
   type TableAccess,
   type TableMetadata,
-  type TableSource,
   tableBy,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import { chunksOf, type KeyValue, type Rows } from "@khonsu/core/values";
+import type { KeyValue, Rows } from "@khonsu/core/values";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
-import { prepareDefinition, writeToContinue } from "./own-tables.ts";
+import { writeToContinue } from "./own-tables.ts";
 import { TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
@@ -50,29 +49,6 @@ const LOOKUP_KEYS_MAX = 512;
 const COMPLETED_ROWS_MAX = 4096;
 
 type FetchedRange = NonNullable<Awaited<ReturnType<ClusterState["tables"]["range"]>>>;
-
-export const SHARD_TABLES: TableSource<TableOperation> = {
-  open(operation, name, keyColumn, schema) {
-    const { state } = operation;
-    if (state.mayHaveRules(name)) operation.awaited("metadata", () => ownMetadata(state, name));
-    return new ShardTable(operation, name, keyColumn, schema);
-  },
-  rules: ({ state }) => state.rules,
-  declared(operation, name) {
-    const metadata = operation.awaited("metadata", () => ownMetadata(operation.state, name));
-    return metadata?.definition === undefined ? undefined : metadata;
-  },
-  define(operation, name, change, rules) {
-    if (rules === undefined)
-      operation.awaited("define", () => prepareDefinition(operation.state, name, change))();
-    else operation.awaited("define", () => operation.state.rules.define(name, change, rules));
-    operation.forgetReads();
-  },
-  batches(operation, _, name) {
-    const value = operation.awaited("all", () => operation.state.value(name));
-    return value && chunksOf(value);
-  },
-};
 
 export class ShardTable implements TableAccess {
   readonly table: Table;
@@ -151,6 +127,7 @@ export class ShardTable implements TableAccess {
     const found = this.#operation.awaited("row", () =>
       findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );
+    this.#operation.checkLayout(this.#name, found === undefined);
     if (found !== undefined) this.#expect(found.schema);
     // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
     const metadata = this.#isKnown ? undefined : certainOwnMetadata(this.#state, this.#name);
@@ -198,6 +175,7 @@ export class ShardTable implements TableAccess {
     const isUnchanged = this.#written === undefined || this.#written.intent.kind === "ensure";
     if (isUnchanged && definition !== undefined) {
       const found = this.#operation.awaited("count", () => state.tables.range(name, keyColumn, query, true));
+      this.#operation.checkLayout(name);
       if (found !== undefined) {
         state.reads.rows.addQuery(name, keyColumn, encodeQuery(query));
         return found.count;
@@ -331,6 +309,7 @@ export class ShardTable implements TableAccess {
       const fetched = this.#operation.awaited(encodeQuery(wider), () =>
         this.#state.tables.range(this.#name, keyColumn, wider, false),
       );
+      this.#operation.checkLayout(this.#name);
       if (fetched === undefined) return undefined;
       const { metadata, rows } = fetched;
       // Under read committed the definition may have changed since the query was built.
@@ -382,6 +361,7 @@ export class ShardTable implements TableAccess {
   #wholeTable(): Rows {
     const { keyColumn } = this.table;
     const value = this.#operation.awaited("below", () => valueBelow(this.#state, this.#name, keyColumn));
+    this.#operation.checkLayout(this.#name, value === undefined);
     if (value !== undefined) this.#expect(value.schema);
     return tableBy(value ?? this.table.rows.toBatch(), keyColumn, this.#name);
   }

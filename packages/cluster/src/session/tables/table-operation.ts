@@ -5,6 +5,8 @@
  */
 import type { MaybePromise } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
+import { silence } from "@khonsu/core/internal";
+import type { PartitionLayout } from "@khonsu/core/tables";
 import type { ClusterState } from "../cluster-state.ts";
 
 /** Thrown to end an attempt. It is no `Error`, since a stack trace would cost more than the attempt. */
@@ -13,7 +15,8 @@ export class MissingRead {
   readonly arrival: Promise<unknown>;
 
   constructor(arrival: Promise<unknown>) {
-    this.arrival = arrival;
+    // An operation on several partitions may fail before it waits for all of them.
+    this.arrival = silence(arrival);
   }
 }
 
@@ -21,10 +24,49 @@ export class TableOperation {
   readonly state: ClusterState;
   /** Set if the rows that were read have other columns than the transaction expected. */
   schema: Schema | undefined = undefined;
+  /** The layout by which the current attempt finds partitions; undefined for any other table. */
+  routed: PartitionLayout | undefined = undefined;
   #results: Map<string, unknown> | undefined = undefined;
+  /** Its parts, by the keys of their partitions. Each has its own reads. */
+  #parts: Map<string, TableOperation> | undefined = undefined;
+  /** Set in such a part. */
+  #whole: { readonly operation: TableOperation; readonly layout: PartitionLayout } | undefined = undefined;
 
   constructor(state: ClusterState) {
     this.state = state;
+  }
+
+  /** The keys of the partitions that it has opened as a client. */
+  get partitions(): Iterable<string> {
+    return this.#parts?.keys() ?? [];
+  }
+
+  inPartition(layout: PartitionLayout, key: string): TableOperation {
+    this.#parts ??= new Map();
+    let part = this.#parts.get(key);
+    if (part === undefined) {
+      part = new TableOperation(this.state);
+      this.#parts.set(key, part);
+    }
+    part.#whole = { operation: this, layout };
+    return part;
+  }
+
+  /**
+   * PT-4: starts again if the reads have shown a marker, or a partition that is absent or has another layout.
+   *
+   * @throws MissingRead
+   */
+  checkLayout(key: string, isMissing = false): void {
+    const { state } = this;
+    if (this.#whole === undefined) {
+      if (state.layoutOf(key) === undefined) return;
+      this.forgetReads();
+      throw new MissingRead(Promise.resolve());
+    }
+    const { operation, layout } = this.#whole;
+    if (!isMissing && state.layouts.mayFit(layout, key)) return;
+    throw new MissingRead(state.layouts.refresh(layout, key).then(() => operation.forgetReads()));
   }
 
   /** The scope of the handle was checked at the call. It may have ended since, if that was not awaited. */
@@ -52,7 +94,7 @@ export class TableOperation {
 
   /** Called when the operation has changed the table's definition. */
   forgetReads(): void {
-    this.#results = this.schema = undefined;
+    this.#results = this.#parts = this.schema = undefined;
   }
 
   /** @throws MissingRead */

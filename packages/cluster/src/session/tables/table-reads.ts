@@ -12,6 +12,7 @@ import {
   encodeDefinition,
   encodeQuery,
   type IndexQuery,
+  keyNameOf,
   type TableDefinition,
   type TableMetadata,
   type TableVersion,
@@ -27,8 +28,8 @@ import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.t
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
-import { noteRules } from "../rules/known-rules.ts";
 import type { WriteIntent } from "../write-intent.ts";
+import type { KnownTables } from "./known-tables.ts";
 
 /** The rows that a shard has selected in a declared table. */
 export interface FoundRange {
@@ -46,7 +47,7 @@ interface ReadingState {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
   readonly writes: { get(key: string): WriteIntent | undefined };
-  readonly host: ShardClient;
+  readonly host: ShardClient & { readonly known: KnownTables };
   supportsTables(key: string): boolean;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
@@ -110,17 +111,15 @@ export class TableReads {
     const response = hasMetadata ? await this.#state.fetchNewestMetadata(key) : undefined;
     const metadata = response?.found && metadataIn(response, decodeRows(response.found).schema);
     this.#peeked.set(key, response && { metadata, at: response.at });
-    noteRules(this.#state.host.shards, key, metadata?.definition?.rules);
+    this.#state.host.known.note(key, metadata?.definition);
   }
 
-  /** Tells the client the newest rules of a table. Resolves with a timestamp at which it has them. */
+  /**
+   * Tells the client the newest rules and layout of a table. Resolves with a timestamp at which it has them.
+   */
   async learnRules(key: string): Promise<CommitTimestamp> {
     const { at, definition } = await this.#state.fetchNewestMetadata(key);
-    noteRules(
-      this.#state.host.shards,
-      key,
-      definition === undefined ? undefined : definitionIn(definition).rules,
-    );
+    this.#state.host.known.note(key, definition === undefined ? undefined : definitionIn(definition));
     return at;
   }
 
@@ -155,10 +154,12 @@ export class TableReads {
       : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
     if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
-    const { value } = await this.#state.committed(key, true);
+    const { value, definition } = await this.#state.committed(key, true);
+    // Under read committed the table may have been partitioned in between.
+    if (definition !== undefined) return this.#metadata.get(key);
     const metadata = value && { schema: value.schema, definition: undefined, keyColumn: undefined };
     this.#metadata.set(key, metadata);
-    noteRules(this.#state.host.shards, key, undefined);
+    this.#state.host.known.note(key, undefined);
     return metadata;
   }
 
@@ -205,9 +206,15 @@ export class TableReads {
       doRowsFit(known.schema, schema);
     if (isSame) return known;
     const metadata = metadataIn(found, schema);
-    noteRules(this.#state.host.shards, key, metadata.definition?.rules);
+    this.#state.host.known.note(key, metadata.definition);
     this.#metadata.set(key, metadata);
     return metadata;
+  }
+
+  /** Caches the metadata that arrived with the value of a marker or a partition. */
+  noteValue(key: string, { definition, value, version }: SeenKey): void {
+    if (definition === undefined || value === undefined) return;
+    this.note({ key, definition, version, keyColumn: keyNameOf(definitionIn(definition).key) }, value.schema);
   }
 
   /** A committed value with its key and its definition, in a shard that may have declared tables. */

@@ -2,27 +2,46 @@
  * A shard evaluates no rule. It certifies that a writer has checked its rows under the table's definition,
  * and that what the writer read for that still holds (TB-19, TB-23).
  */
-import { isKhonsuError } from "@khonsu/core";
-import { decodeQuery, isTextWithRules } from "@khonsu/core/tables";
+import { isKhonsuError, type Partitioning } from "@khonsu/core";
+import { isSystemTable, memoize } from "@khonsu/core/internal";
+import {
+  decodeDefinition,
+  decodeQuery,
+  isGuardedText,
+  isPartitionKey,
+  isTextWithPartitioning,
+} from "@khonsu/core/tables";
 import { type Rows, xxHash32 } from "@khonsu/core/values";
 import { isOutdated, sinceVersion } from "../row-conflicts.ts";
-import type { RuleGuard, ShardTransaction } from "../transaction.ts";
+import type { RuleGuard, ShardTransaction, Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";
 
 const HASHES_MAX = 1024;
 const hashes = new Map<string, number>();
 
-/** Identifies an encoded definition in 52 bits. It is 0 for all that have no rules. */
+/**
+ * Identifies an encoded definition in 52 bits. Without rules only its partitioning counts, so that a writer
+ * need not read it. It is 0 for all that have neither.
+ */
 export function hashOfRules(definition: string | undefined): number {
-  if (definition === undefined || !isTextWithRules(definition)) return 0;
+  if (definition === undefined || !isGuardedText(definition)) return 0;
   let hash = hashes.get(definition);
   if (hash === undefined) {
-    const bytes = new TextEncoder().encode(definition);
-    hash = 1 + (xxHash32(bytes, 1) >>> 12) * 2 ** 32 + (xxHash32(bytes, 2) >>> 0);
+    const decoded = isTextWithPartitioning(definition) ? decodeDefinition(definition) : undefined;
+    hash = decoded && !decoded.rules ? hashOfPartitioning(decoded.partitioning!) : hashOfText(definition);
     if (hashes.size === HASHES_MAX) hashes.clear();
     hashes.set(definition, hash);
   }
   return hash;
+}
+
+export const hashOfPartitioning: (partitioning: Partitioning) => number = memoize(({ by, count }) =>
+  hashOfText(JSON.stringify([by, count])),
+);
+
+function hashOfText(text: string): number {
+  const bytes = new TextEncoder().encode(text);
+  return 1 + (xxHash32(bytes, 1) >>> 12) * 2 ** 32 + (xxHash32(bytes, 2) >>> 0);
 }
 
 /** The first table whose rules are not those that the transaction names. A released client names none. */
@@ -31,10 +50,21 @@ export function tableWithOtherRules(
   versions: Versions,
 ): string | undefined {
   const hashOf = (key: string) => hashOfRules(versions.newest(key)?.value?.definition);
-  for (const { key, operation } of writes)
-    if (operation.kind !== "ensure" && hashOf(key) !== 0 && !guards?.some((guard) => guard.key === key))
-      return key;
+  for (const write of writes) {
+    const { key } = write;
+    const needsGuard = hashOf(key) !== 0 || (isPartitionKey(key) && !isSystemTable(key));
+    if (write.operation.kind === "ensure" || !needsGuard) continue;
+    if (!guards?.some((guard) => guard.key === key) || addsToMarker(write, versions)) return key;
+  }
   return guards?.find(({ key, definition }) => hashOf(key) !== definition)?.key;
+}
+
+/** PT-2: a marker has no rows. */
+function addsToMarker({ key, operation }: Write, versions: Versions): boolean {
+  if (isPartitionKey(key) || !isTextWithPartitioning(versions.newest(key)?.value?.definition)) return false;
+  return (
+    operation.kind === "rows" || (operation.kind === "merge" && operation.steps.some(({ change }) => !change))
+  );
 }
 
 /** The first table in which a range has changed, or a parent is gone. */

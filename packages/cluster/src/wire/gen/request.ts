@@ -1157,6 +1157,7 @@ export type ReadEntry = {
   readonly version: wire.CommitTimestamp;
   readonly value: Value | undefined;
   readonly isOmitted?: boolean | undefined;
+  readonly definition?: string | undefined;
 };
 export const ReadEntry: wire.Codec<ReadEntry> = {
   write(writer, value) {
@@ -1164,12 +1165,14 @@ export const ReadEntry: wire.Codec<ReadEntry> = {
     if (value.version !== 0) writer.presentUint(2, value.version);
     if (value.value !== undefined) wire.writeNested(writer, 3, Value, value.value);
     if (value.isOmitted) writer.presentUint(4, value.isOmitted ? 1 : 0);
+    if (value.definition !== undefined) wire.writeText(writer, 5, value.definition);
   },
   read(reader) {
     let $key: ReadEntry["key"] | undefined;
     let $version: ReadEntry["version"] = 0 as wire.CommitTimestamp;
     let $value: ReadEntry["value"] | undefined;
     let $isOmitted: ReadEntry["isOmitted"] | undefined;
+    let $definition: ReadEntry["definition"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -1177,11 +1180,13 @@ export const ReadEntry: wire.Codec<ReadEntry> = {
         case 2: seen = wire.once(reader, seen, 2, "ReadEntry.version"); $version = reader.uint() as wire.CommitTimestamp; break;
         case 3: seen = wire.once(reader, seen, 4, "ReadEntry.value"); $value = reader.nested(Value.read); break;
         case 4: seen = wire.once(reader, seen, 8, "ReadEntry.isOmitted"); $isOmitted = (reader.bool()) || undefined; break;
+        case 5: seen = wire.once(reader, seen, 16, "ReadEntry.definition"); $definition = reader.string(); break;
         default: throw reader.unsupported(`ReadEntry has field ${field}`);
       }
     }
     if ($key === undefined) throw reader.malformed("ReadEntry has no key");
     const value: wire.Mutable<ReadEntry> = { key: $key, version: $version, value: $value, isOmitted: $isOmitted };
+    if ($definition !== undefined) value.definition = $definition;
     return value;
   },
 };

@@ -1,3 +1,5 @@
+import { tableOfKey } from "./partition-key.ts";
+
 const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
 
 /**
@@ -5,7 +7,7 @@ const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
  * store accepts writes to these, because no function could run without them, not even to delete data.
  */
 export function isSystemTable(key: string): boolean {
-  return SYSTEM_TABLE.test(key);
+  return SYSTEM_TABLE.test(tableOfKey(key));
 }
 
 /** Whether the key is a table of an app's jobs, in any format. */

@@ -1,0 +1,60 @@
+/** Partitions a table, changes its layout, or joins its partitions again (PT-10). */
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
+import { concatWidening } from "../arrow/concat.ts";
+import {
+  checkPartitionColumns,
+  describePartitioning,
+  isSamePartitioning,
+  type Partitioning,
+  type WantedPartitioning,
+  withCount,
+} from "../row-codec/partitioning.ts";
+import { type AlterOptions, definitionRefusal } from "../table/table-change.ts";
+import { type Flow, wait } from "./flow.ts";
+import { guardedRows, type RuleStore } from "./rule-store.ts";
+
+/**
+ * Rewrites all rows of a declared table, unless it has that partitioning.
+ *
+ * @param isNew whether the table was absent before the current operation
+ */
+export function* repartition(
+  store: RuleStore,
+  name: string,
+  partitioning: Partitioning | undefined,
+  isNew = false,
+): Flow<void> {
+  const { definition, schema } = (yield* wait(store.metadata(name)))!;
+  const { partitioning: old, ...others } = definition!;
+  if (isSamePartitioning(old, partitioning)) return;
+  // A wrong column is refused before the rows are read.
+  checkPartitionColumns(schema, others.key, others.indexes, partitioning?.by ?? []);
+  const rows = isNew ? emptyBatchOf(schema) : concatWidening([...(yield* guardedRows(store, name))]);
+  const next = partitioning === undefined ? others : { ...others, partitioning };
+  yield* wait(store.replaceTable(name, rows, next, { onConflict: "fail" }));
+}
+
+/** The part of `alterTable` that concerns the partitions. An option that is left out keeps its value. */
+export function* alterPartitioning(store: RuleStore, name: string, options: AlterOptions): Flow<void> {
+  const { partitionBy, partitions } = options;
+  if (partitionBy === undefined && partitions === undefined) return;
+  const old = (yield* wait(store.metadata(name)))!.definition!.partitioning;
+  const by = partitionBy === null ? undefined : (partitionBy ?? old?.by);
+  if (by === undefined && partitions !== undefined)
+    throw definitionRefusal(name, "partitions needs partitionBy");
+  yield* repartition(store, name, by && withCount({ by: [...by], count: partitions ?? old?.count }));
+}
+
+/** `defineTable` runs at every start, so it must not rewrite a declared table. */
+export function refuseOtherPartitioning(
+  name: string,
+  stored: Partitioning | undefined,
+  wanted: WantedPartitioning,
+): void {
+  if (isSamePartitioning(stored, withCount({ by: wanted.by, count: wanted.count ?? stored?.count }))) return;
+  throw definitionRefusal(
+    name,
+    `it is ${describePartitioning(stored)}, but is declared as ${describePartitioning(wanted)}. Convert it ` +
+      "with the options partitionBy and partitions of alterTable",
+  );
+}
