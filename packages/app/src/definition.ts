@@ -2,12 +2,18 @@
  * The definition of an app: its tables, migrations and functions. It is plain data, so that a node can run an
  * app that was defined with another copy of this package.
  */
-import { checkKey, type RowTableContext, type RowType, type TransactionContext } from "@khonsu/core";
+import {
+  checkKey,
+  type RowTableContext,
+  type RowType,
+  type TransactionContext,
+  type WantedPartitioning,
+} from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
 import { ACTION_TIMEOUT_DEFAULT_MS, type ActionContext, type ActionOutcome, type Jobs } from "./jobs/jobs.ts";
 import { beginLifetime, type Hold } from "./lifetime.ts";
-import { hasPlaceholders, ROUTE_LENGTH_MAX } from "./route.ts";
+import { hasPlaceholders, isPartitionRoute, partsOfRoute, ROUTE_LENGTH_MAX } from "./route.ts";
 
 /** Row types by table name. */
 export type TableTypes = Readonly<
@@ -68,7 +74,8 @@ export interface FunctionOptions<
   /**
    * The table or key whose leader runs the function. Mutations with the same route share transactions.
    * `{name}` stands for the argument of that name, a string or a number. Each route keeps a small table, so
-   * use an argument with few values, such as a tenant. Default: the app's first table.
+   * use an argument with few values, such as a tenant. For a partitioned table, `orders({shop})` names the
+   * partition with these values, and may have any number of them. Default: the app's first table.
    */
   readonly route?: string;
   /** The body of a transaction. It may run more than once, so side effects belong in `tx.onCommit`. */
@@ -210,11 +217,12 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   const { hold, signal } = beginLifetime();
   return {
     signal,
-    query: ((options: AnyOptions) => functionOf("query", options, defaultRoute)) as FunctionBuilder<
+    query: ((options: AnyOptions) => functionOf("query", options, defaultRoute, tables)) as FunctionBuilder<
       T,
       "query"
     >,
-    mutation: ((options: AnyOptions) => functionOf("mutation", options, defaultRoute)) as MutationBuilder<T>,
+    mutation: ((options: AnyOptions) =>
+      functionOf("mutation", options, defaultRoute, tables)) as MutationBuilder<T>,
     action: ((options: AnyActionOptions) => actionOf(options, defaultRoute)) as ActionBuilder<T>,
     define(functions) {
       for (const [name, each] of Object.entries(functions)) checkFunction(name, each);
@@ -232,17 +240,43 @@ const OPTIONS: Readonly<Record<AppFunction["kind"], readonly string[]>> = {
   action: ["args", "attempts", "timeoutMs", "finish", "run"],
 };
 
-function functionOf(kind: "query" | "mutation", options: AnyOptions, defaultRoute: string): AppFunction {
+function functionOf(
+  kind: "query" | "mutation",
+  options: AnyOptions,
+  defaultRoute: string,
+  tables: TableTypes,
+): AppFunction {
   const { access = "user", args, attempts, everyMs, route = defaultRoute } = options;
   const refuse = checkOptions(kind, options);
   if (!ACCESS.includes(access)) throw refuse(`access must be one of ${ACCESS.join(", ")}`);
-  checkKey(route);
-  if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
+  checkRoute(route, tables, refuse);
   if ((attempts ?? everyMs) !== undefined && access !== "internal")
     throw refuse('attempts and everyMs are for jobs, which need access "internal"');
   if (everyMs !== undefined && (args !== undefined || hasPlaceholders(route)))
     throw refuse("with everyMs it can have neither args nor a placeholder in its route");
   return { kind, access, route, args, run: options.run as AppFunction["run"], attempts, everyMs };
+}
+
+/** @internal */
+export function checkRoute(route: string, tables: TableTypes, refuse: (why: string) => TypeError): void {
+  checkKey(route);
+  if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
+  if (isPartitionRoute(route)) throw refuse("route is a reserved key");
+  const { table = "", values = [] } = partsOfRoute(route) ?? {};
+  const columns = partitionColumnsOf(tables, table);
+  const isMixed = (value: string) => value === "" || (hasPlaceholders(value) && !/^\{\w+\}$/.test(value));
+  if (columns.length > 0 && (values.length !== columns.length || values.some(isMixed)))
+    throw refuse(
+      `route needs one argument or value for each partition column, as in ${table}({${columns.join("}, {")}})`,
+    );
+}
+
+/** Empty unless the app declares the table as partitioned. @internal */
+export function partitionColumnsOf(tables: TableTypes, name: string): readonly string[] {
+  const type = Object.hasOwn(tables, name)
+    ? (tables[name] as { partitioning?: WantedPartitioning })
+    : undefined;
+  return type?.partitioning?.by ?? [];
 }
 
 function actionOf(options: AnyActionOptions, route: string): AppFunction {

@@ -52,6 +52,8 @@ export type AppEvent =
   | { readonly kind: "hookFailed"; readonly name: string; readonly error: unknown }
   | { readonly kind: "storeFailed"; readonly error: unknown }
   | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }
+  /** A mutation on the route of a partition has needed another shard, and so runs outside its batch. */
+  | { readonly kind: "crossedShards"; readonly name: string }
   | { readonly kind: "migrated"; readonly name: string };
 
 export interface StartAppOptions {

@@ -1,12 +1,45 @@
 /**
  * A route may take parts from the arguments, as in `shop-{shop}/orders`. It is text rather than code, so that
  * a node can evaluate the route of another version of the app (AP-15), and needs no validator to forward.
+ *
+ * A route such as `orders({shop})` names the partition of a table that has these values (AP-47). Its stored
+ * form also has the number of partitions, and it is filled in to the key of that partition.
  */
+import {
+  cellOfText,
+  hashOfPartitionValue,
+  isPartitionKey,
+  PARTITION_PREFIX,
+  partitionKey,
+  partitionNameOf,
+  partitionOfHash,
+} from "@khonsu/core/tables";
 
 const PLACEHOLDER = /\{(\w+)\}/g;
 const VALUE_LENGTH_MAX = 128;
 /** Leaves room in a key for the name of the outcomes' table. */
 export const ROUTE_LENGTH_MAX = 512;
+
+const PARTITION_ROUTE = /^([^(]+)\((.*)\)$/s;
+const ARGUMENT = /^\{(\w+)\}$/;
+
+/** The table and the values of a route of the form `table(value, …)`. */
+export function partsOfRoute(
+  route: string,
+): { readonly table: string; readonly values: string[] } | undefined {
+  const [, table, values] = PARTITION_ROUTE.exec(route) ?? [];
+  return table === undefined ? undefined : { table, values: values!.split(",").map((value) => value.trim()) };
+}
+
+/** The stored form of a route that names a partition. */
+export function withPartitionCount(route: string, count: number): string {
+  const stored = `${PARTITION_PREFIX}${count} ${route}`;
+  return hasPlaceholders(route) ? stored : routeFor(stored, undefined);
+}
+
+export function isPartitionRoute(route: string): boolean {
+  return route.startsWith(PARTITION_PREFIX);
+}
 
 export function hasPlaceholders(route: string): boolean {
   return route.search(PLACEHOLDER) >= 0;
@@ -17,6 +50,7 @@ export function hasPlaceholders(route: string): boolean {
  * @param text the arguments as JSON
  */
 export function routeFor(route: string, text: string | undefined): string {
+  if (isPartitionRoute(route)) return isPartitionKey(route) ? route : partitionFor(route, text);
   if (text === undefined || !route.includes("{")) return route;
   const args = parsed(text);
   const filled = route.replace(PLACEHOLDER, (placeholder, name) => {
@@ -25,6 +59,62 @@ export function routeFor(route: string, text: string | undefined): string {
     return isText || typeof value === "number" ? String(value) : placeholder;
   });
   return filled.length <= ROUTE_LENGTH_MAX && !/\p{Surrogate}/u.test(filled) ? filled : route;
+}
+
+/** A call asks several times on its way through a node. */
+let last: { readonly route: string; readonly text: string | undefined; readonly key: string } | undefined;
+
+/** An argument that is no integer or text counts as empty text. */
+function partitionFor(route: string, text: string | undefined): string {
+  if (last?.route === route && last.text === text) return last.key;
+  const space = route.indexOf(" ");
+  const count = Number(route.slice(PARTITION_PREFIX.length, space));
+  const { table, values } = partsOfRoute(route.slice(space + 1))!;
+  const args = parsed(text ?? "null");
+  let hash = 0;
+  for (const value of values) {
+    const name = ARGUMENT.exec(value)?.[1];
+    hash = hashOfPartitionValue(cellOfText(name === undefined ? value : textOf(args?.[name])) ?? "", hash);
+  }
+  last = {
+    route,
+    text,
+    key: partitionKey({ table, count, number: partitionOfHash(hash, count), isCopy: false }),
+  };
+  return last.key;
+}
+
+function textOf(value: unknown): string {
+  const plain = typeof value === "object" ? (value as { $bigint?: unknown } | null)?.$bigint : value;
+  return typeof plain === "string" || typeof plain === "number" ? String(plain) : "";
+}
+
+/**
+ * The key of one of Khonsu's own tables of a route. It is in the shard of a partition, and with the delimiter
+ * "/" in that of any other route.
+ */
+export function tableOfRoute(route: string, name: string): string {
+  const partition = partitionNameOf(route);
+  return partition === undefined
+    ? `${route}/${name}`
+    : partitionKey({ ...partition, table: `${partition.table}/${name}` });
+}
+
+/** The inverse of `tableOfRoute`. Undefined for the key of any other table. */
+export function routeOfTable(key: string, name: string): string | undefined {
+  const partition = partitionNameOf(key);
+  const own = partition?.table ?? key;
+  if (!own.endsWith(name) || own.at(-name.length - 1) !== "/") return undefined;
+  const table = own.slice(0, -name.length - 1);
+  return partition === undefined ? table : partitionKey({ ...partition, table });
+}
+
+/** A route as an operator sees it. */
+export function describeRoute(route: string): string {
+  const partition = partitionNameOf(route);
+  return partition === undefined
+    ? route
+    : `${partition.table}, partition ${partition.number} of ${partition.count}`;
 }
 
 function parsed(text: string): Record<string, unknown> | null {

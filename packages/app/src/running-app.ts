@@ -7,6 +7,7 @@ import * as codec from "./arrow/codec.ts";
 import { provideCodec } from "./arrow/on-demand.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
+import type { RoutedApp } from "./deployment/partition-routes.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
 import { AloneRunner } from "./execution/alone.ts";
@@ -80,10 +81,10 @@ export async function deployApp<A extends App>(
 ): Promise<RunningApp<A>> {
   provideCodec(codec);
   const environment = environmentOf(options, control.supervisor);
-  await prepareStore(app, store, environment, control);
-  const routes = new OutcomeRoutes(app, store, environment);
+  const routed = await prepareStore(app, store, environment, control);
+  const routes = new OutcomeRoutes(routed, store, environment);
   await routes.open();
-  return new RunningApp(app, store, routes, environment);
+  return new RunningApp<A>(routed, store, routes, environment);
 }
 
 export class RunningApp<A extends App = App> implements AsyncDisposable {
@@ -97,7 +98,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   readonly jobSteps: JobSteps;
   /** @internal */
   onClosed: (() => void) | undefined = undefined;
-  readonly #app: A;
+  readonly #app: App;
   readonly #store: AppStore;
   readonly #environment: Environment;
   readonly #alone: AloneRunner;
@@ -114,7 +115,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   #isClosed = false;
 
   /** @internal */
-  constructor(app: A, store: AppStore, routes: OutcomeRoutes, environment: Environment) {
+  constructor(app: RoutedApp, store: AppStore, routes: OutcomeRoutes, environment: Environment) {
     this.#app = app;
     this.#store = store;
     this.#environment = environment;
@@ -124,7 +125,13 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#alone = new AloneRunner(store, environment);
     this.#routes = routes;
     this.#confirmations = new Confirmations(store, environment);
-    this.#jobScope = { names: jobNamesOf(app), environment, now: environment.wallClock, onAdded: undefined };
+    this.#jobScope = {
+      app,
+      names: jobNamesOf(app),
+      environment,
+      now: environment.wallClock,
+      onAdded: undefined,
+    };
     this.jobSteps = new JobSteps(app, store, this.#jobScope, (call) =>
       this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(call.definition.route).add(call),
     );
@@ -304,9 +311,15 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     return route instanceof Promise ? route.then(keyIn) : keyIn(route);
   }
 
-  #functionOf(name: string): AppFunction {
+  /** It has its route in the form that `routeFor` takes. @internal */
+  findFunction(name: string): AppFunction | undefined {
     const { functions } = this.#app;
-    if (Object.hasOwn(functions, name)) return functions[name]!;
+    return Object.hasOwn(functions, name) ? functions[name] : undefined;
+  }
+
+  #functionOf(name: string): AppFunction {
+    const found = this.findFunction(name);
+    if (found !== undefined) return found;
     throw new CallError(
       "KHONSU_FUNCTION_UNKNOWN",
       `There is no function ${JSON.stringify(name.slice(0, 128))}`,

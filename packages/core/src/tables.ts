@@ -7,6 +7,7 @@
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
+export { cellOfText } from "./engine/cells/cell.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export { checkTableKey } from "./key.ts";
 export {
@@ -101,6 +102,7 @@ export {
   LAST,
   rangeRead,
 } from "./table/index-range.ts";
+export { hashOfPartitionValue, partitionOfHash } from "./table/partition-hash.ts";
 export { layoutOf, missingPartition, notForPartitions, PartitionLayout } from "./table/partition-layout.ts";
 export { finish, type Steps } from "./table/steps.ts";
 export { storedDefinition } from "./table/stored-names.ts";

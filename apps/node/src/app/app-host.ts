@@ -106,7 +106,10 @@ export class AppHost {
       store: storeWith((shards) => (tracker === undefined ? shards : isolatedShards(shards, tracker))),
       tracker,
       log: telemetry.log,
-      onEvent: log.onEvent,
+      onEvent: (event) =>
+        event.kind === "crossedShards"
+          ? telemetry.metrics.functions.onCrossShardCall(event.name)
+          : log.onEvent(event),
       load: loadApp,
       now: systemRuntime.now,
       print: settings.watch && options.isProcess ? (text) => process.stderr.write(text) : undefined,
@@ -215,7 +218,6 @@ export class AppHost {
   }
 
   #functionOf(name: string): AppFunction | undefined {
-    const functions = this.#deployments.current?.app.functions ?? {};
-    return Object.hasOwn(functions, name) ? functions[name] : undefined;
+    return this.#deployments.current?.running.findFunction(name);
   }
 }

@@ -83,12 +83,16 @@ export class Declarations {
     const missing = Object.entries(type.indexes).filter(([index]) => !hasIndex(stored, index));
     const indexes = missing.map(([index, { on, unique }]) => [index, { on, unique: unique && !duplicates }]);
     const schema = columns ? new Schema(lenientFields(type, stored)) : type.schema;
+    // A migration converts a table that is declared already.
+    const partitioning = stored?.isDeclared === true ? undefined : type.partitioning;
     try {
       await tx.defineTable(name, {
         schema,
         key: type.keyColumns,
         indexes: Object.fromEntries(indexes),
         defaults: defaultOptionsOf(type.rules),
+        partitionBy: partitioning?.by,
+        partitions: partitioning?.count,
       });
     } catch (error) {
       // A migration may still rename the key, or replace the table. If none does, the last declaration fails.

@@ -13,6 +13,7 @@ import { addRecurringJobs } from "../jobs/recurring.ts";
 import type { Environment } from "../options.ts";
 import { hasPlaceholders } from "../route.ts";
 import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declarations.ts";
+import { type RoutedApp, routeApp } from "./partition-routes.ts";
 import { runMigration } from "./run-migration.ts";
 
 export interface DeploymentControl {
@@ -45,18 +46,20 @@ const TOO_LARGE: readonly unknown[] = [
 ];
 
 export async function prepareStore(
-  app: App,
+  given: App,
   store: AppStore,
   environment: Environment,
   control: DeploymentControl,
-): Promise<void> {
-  await migrate(app, { ...control, store, environment });
+): Promise<RoutedApp> {
+  await migrate(given, { ...control, store, environment });
   // Calls change these tables all the time, so a migration's transaction must not read them.
-  const mutations = Object.values(app.functions).filter(({ kind }) => kind === "mutation");
-  await store.transact(async (tx) => {
+  return store.transact(async (tx) => {
+    const app = await routeApp(tx, given);
+    const mutations = Object.values(app.functions).filter(({ kind }) => kind === "mutation");
     for (const route of new Set(mutations.map(({ route }) => route)))
       if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
     await addRecurringJobs(tx, app.functions, environment);
+    return app;
   }, SERIALIZABLE);
 }
 

@@ -112,7 +112,7 @@ async function replaceColumns(
   tx: TransactionContext,
   name: string,
   table: TableDescription,
-  { drop = [], dropIndexes = [], rename = {} }: AlterOptions,
+  { drop = [], dropIndexes = [], rename = {}, ...others }: AlterOptions,
   blocked: readonly Renaming[],
   refusal: unknown,
 ): Promise<void> {
@@ -126,6 +126,7 @@ async function replaceColumns(
   await tx.nested(async (inner) => {
     for (const renaming of blocked) await keepValues(inner, name, table, renaming, refusal);
     await inner.alterTable(name, {
+      ...others,
       rename,
       drop: [...drop, ...targets],
       dropIndexes: [...dropIndexes, ...moved.map(([index]) => index)],

@@ -5,6 +5,7 @@ import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { holdPosition } from "../order/hold-position.ts";
 import { refusal } from "../reply.ts";
+import { isPartitionRoute, routeFor } from "../route.ts";
 import { runBody } from "./body-run.ts";
 import {
   type AppStore,
@@ -14,6 +15,7 @@ import {
   IN_DOUBT,
   isInDoubt,
   isOutage,
+  type RoutedTransaction,
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
@@ -118,7 +120,9 @@ export class AloneRunner {
     let committed: string | undefined;
     this.#running.add(controller);
     try {
-      return await this.#store.transact(async (tx) => {
+      return await this.#store.transact(async (tx: RoutedTransaction) => {
+        const { route } = call.definition;
+        if (isPartitionRoute(route)) tx.routeTo?.(routeFor(route, call.args));
         const stored = outcome && (await this.#storedReply(tx, outcome));
         if (stored !== undefined) return stored;
         const reply = await body(tx);

@@ -2,10 +2,11 @@
 import type { TransactionContext } from "@khonsu/core";
 import type { Environment } from "../options.ts";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
+import { isPartitionRoute } from "../route.ts";
 import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
-import { type Call, failureReply } from "./call.ts";
-import { CallScope } from "./call-scope.ts";
+import { type Call, failureReply, type RoutedTransaction } from "./call.ts";
+import { type CallEnd, CallScope } from "./call-scope.ts";
 import { BatchOutcomes, type OutcomeLog } from "./outcome-log.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { isolate } from "./supervisor.ts";
@@ -31,7 +32,7 @@ export interface PredictedAttempt {
 }
 
 export class BatchAttempt {
-  readonly tx: TransactionContext;
+  readonly tx: RoutedTransaction;
   /**
    * They hold only if the transaction commits. A call has none if it did not fit into the batch (AP-5), or
    * has to wait for its predecessor (AP-23).
@@ -42,6 +43,8 @@ export class BatchAttempt {
   isFull = false;
   readonly #environment: Environment;
   readonly #outcomes: BatchOutcomes;
+  /** Undefined unless the route is a partition. */
+  readonly #partition: string | undefined;
   readonly #prediction: PredictedAttempt["prediction"] | undefined;
   #time: BatchTime | undefined = undefined;
   #bytes = 0;
@@ -53,6 +56,7 @@ export class BatchAttempt {
     this.#prediction = after?.prediction;
     this.follows = before === undefined ? [this.replies] : [this.replies, before.replies];
     this.#environment = log.environment;
+    this.#partition = isPartitionRoute(log.route) ? log.route : undefined;
     this.#outcomes = new BatchOutcomes(log, tx, before === undefined ? undefined : before.#outcomes);
   }
 
@@ -86,7 +90,9 @@ export class BatchAttempt {
       } else if (reply === undefined && !call.isEvicted) {
         const scope = new CallScope(environment);
         tx.savepoint(SAVEPOINT);
-        const end = await scope.run(call, batchedTransaction(tx, scope, call.name));
+        const end = await this.#runCall(call, scope);
+        // The commit may have to read a marker.
+        if (this.#partition !== undefined) tx.routeTo?.(this.#partition);
         // TX-70: its reads have failed through no fault of its own, and so will the commit.
         if (end.kind === "evicted" && this.#prediction?.hasHeld === false) {
           this.isFull = true;
@@ -112,6 +118,20 @@ export class BatchAttempt {
       this.#bytes += reply?.length ?? 0;
       this.isFull = this.#bytes >= limits.batchBytesMax || this.#time?.isUsedUp === true;
     }
+  }
+
+  /** AP-48: a call on another shard would make the whole batch depend on that shard. */
+  #runCall(call: BatchedCall, scope: CallScope): Promise<CallEnd> {
+    const { tx } = this;
+    let hasLeft = false;
+    if (this.#partition !== undefined) {
+      tx.routeTo?.(this.#partition, () => {
+        if (!hasLeft) this.#environment.onEvent({ kind: "crossedShards", name: call.name });
+        hasLeft = true;
+        return scope.evict();
+      });
+    }
+    return scope.run(call, batchedTransaction(tx, scope, call.name));
   }
 
   /** Called after the last `run`. */

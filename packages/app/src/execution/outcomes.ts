@@ -12,6 +12,7 @@ import { Utf8 } from "@khonsu/core/apache-arrow";
 import type { Caller } from "../admission.ts";
 import { idPrefixAt } from "../call-id.ts";
 import { refusal } from "../reply.ts";
+import { tableOfRoute } from "../route.ts";
 
 const OutcomeRow = rowType({ key: new Utf8(), value: new Utf8() }, { key: "key" });
 /** Sorts after all windows. */
@@ -30,8 +31,8 @@ export interface OutcomeKey {
   readonly key: string;
 }
 
-/** With the delimiter "/", the table is in the shard of the route. The number is that of the format. */
-const nameOf = (route: string, format = 2) => `${route}/khonsu.calls.v${format}`;
+/** The number is that of the format. */
+const nameOf = (route: string, format = 2) => tableOfRoute(route, `khonsu.calls.v${format}`);
 
 export function outcomeTable(tx: TransactionContext, route: string) {
   return tx.table(nameOf(route), OutcomeRow);

@@ -12,8 +12,10 @@ import {
   type TransactionContext,
 } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
+import { PARTITION_PREFIX, type TableSummary, transferOf } from "@khonsu/core/tables";
 import { idPrefixAt } from "../call-id.ts";
 import type { Environment } from "../options.ts";
+import { routeOfTable, tableOfRoute } from "../route.ts";
 
 const JobRow = rowType(
   {
@@ -50,17 +52,27 @@ export const STATE = {
   failed: "failed",
 } as const;
 
-/** With the delimiter "/", the table is in the shard of the route. The number is that of the format. */
-const SUFFIX = "/khonsu.jobs.v1";
+/** The number is that of the format. */
+const NAME = "khonsu.jobs.v1";
 
 /** This function and its inverse below are all that knows where a route keeps its jobs. */
 export function jobTableOf(route: string): string {
-  return route + SUFFIX;
+  return tableOfRoute(route, NAME);
 }
 
 /** Undefined if the key is not that of a job table. */
 export function routeOfJobTable(key: string): string | undefined {
-  return key.endsWith(SUFFIX) ? key.slice(0, -SUFFIX.length) : undefined;
+  return routeOfTable(key, NAME);
+}
+
+/**
+ * The job tables of the routes with a prefix. A cluster lists only the declared tables, and sends no rows.
+ */
+export async function listJobTables(tx: TransactionContext, prefix = ""): Promise<TableSummary[]> {
+  const list = (start: string) =>
+    transferOf(tx).listTables({ prefix: start, bytesMin: Number.POSITIVE_INFINITY });
+  const tables = [...(await list(prefix)), ...(await list(PARTITION_PREFIX + prefix))];
+  return tables.filter(({ key }) => routeOfJobTable(key) !== undefined);
 }
 
 export function jobTable(tx: TransactionContext, route: string) {

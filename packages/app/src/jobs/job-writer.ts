@@ -1,12 +1,13 @@
 /** AP-37: `jobs.add` and `jobs.cancel`. They only operate on rows, so their call stays in its batch. */
-import { checkKey, type MaybePromise, type TransactionContext } from "@khonsu/core";
+import type { MaybePromise, TransactionContext } from "@khonsu/core";
 import { andThen } from "@khonsu/core/internal";
 import { isDate } from "@khonsu/core/platform";
 import { validArguments } from "../admission.ts";
-import type { App, AppFunction } from "../definition.ts";
+import { type AppFunction, checkRoute } from "../definition.ts";
+import type { RoutedApp } from "../deployment/partition-routes.ts";
 import { toJson } from "../json.ts";
 import type { Environment } from "../options.ts";
-import { ROUTE_LENGTH_MAX, routeFor } from "../route.ts";
+import { hasPlaceholders, isPartitionRoute, routeFor } from "../route.ts";
 import { createJobTable, jobTable, keyedSlot, MARKER_SLOT, newJobId, STATE } from "./job-table.ts";
 import type { JobOptions, JobRouteOptions, Jobs, JobTarget } from "./jobs.ts";
 
@@ -14,6 +15,7 @@ const KEY_LENGTH_MAX = 256;
 
 /** What the calls of one version of an app share. */
 export interface JobScope {
+  readonly app: RoutedApp;
   /** Those of the functions that can be jobs. */
   readonly names: ReadonlyMap<object, string>;
   readonly environment: Environment;
@@ -27,9 +29,9 @@ export function isJobTarget({ access, kind }: AppFunction): boolean {
   return access === "internal" && kind !== "query";
 }
 
-export function jobNamesOf({ functions }: App): Map<AppFunction, string> {
+export function jobNamesOf({ defined }: RoutedApp): Map<AppFunction, string> {
   return new Map(
-    Object.entries(functions).flatMap(([name, each]) => (isJobTarget(each) ? [[each, name]] : [])),
+    Object.entries(defined).flatMap(([name, each]) => (isJobTarget(each) ? [[each, name]] : [])),
   );
 }
 
@@ -53,11 +55,11 @@ export class JobWriter implements Jobs {
     const { afterMs, at, key, ...others } = options;
     const name = this.#nameOf(target, "add");
     const refuse = (why: string) => new TypeError(`Cannot add a job for ${name}: ${why}`);
-    const route = this.#routeOf(others, refuse);
+    const args = given === undefined ? undefined : toJson(given);
+    const route = this.#routeOf(others, refuse, args);
     const dueAt = dueTimeOf(afterMs, at, now(), refuse);
     const id = newJobId(environment);
     const slot = keyedSlot(name, key === undefined ? id : checkedKey(key, refuse));
-    const args = given === undefined ? undefined : toJson(given);
     const { resultBytesMax } = environment.limits;
     if (args !== undefined && args.length > resultBytesMax)
       throw new RangeError(`Cannot add a job for ${name}: its arguments exceed ${resultBytesMax} characters`);
@@ -98,14 +100,19 @@ export class JobWriter implements Jobs {
     throw new TypeError(`Cannot ${verb} the job: its function must be ${what}`);
   }
 
-  #routeOf({ route, ...others }: JobRouteOptions, refuse: Refuse): string {
+  /** @param args those of the job, for a route that names a partition */
+  #routeOf({ route, ...others }: JobRouteOptions, refuse: Refuse, args?: string): string {
     // A misspelt `afterMs` would otherwise run the job at once.
     const [unknown] = Object.keys(others);
     if (unknown !== undefined) throw refuse(`there is no option "${unknown}"`);
     if (route === undefined) return routeFor(this.#route, this.#args);
-    checkKey(route);
-    if (route.length > ROUTE_LENGTH_MAX) throw refuse(`route is limited to ${ROUTE_LENGTH_MAX} characters`);
-    return route;
+    const { storedRoute, tables } = this.#scope.app;
+    checkRoute(route, tables, refuse);
+    const stored = storedRoute(route);
+    if (!isPartitionRoute(stored)) return route;
+    if (args === undefined && hasPlaceholders(route))
+      throw refuse("give the values of the partition in its route");
+    return routeFor(stored, args);
   }
 }
 

@@ -3,7 +3,10 @@ import type { MaybePromise } from "@khonsu/core";
 import type { AppError, CallError } from "../errors.ts";
 
 export interface JobRouteOptions {
-  /** The route that keeps and runs the job. Default: that of the present call or job. */
+  /**
+   * The route that keeps and runs the job. That of a partition has values, as in `orders(7)`, or for `add`
+   * also arguments of the job, as in `orders({shop})`. Default: the route of the present call or job.
+   */
   readonly route?: string | undefined;
 }
 

@@ -7,7 +7,7 @@ import { transferOf } from "@khonsu/core/tables";
 import { isOutage } from "../execution/call.ts";
 import { JobRunner } from "./job-runner.ts";
 import type { JobSteps } from "./job-steps.ts";
-import { routeOfJobTable } from "./job-table.ts";
+import { listJobTables, routeOfJobTable } from "./job-table.ts";
 
 /** The pause between two listings, in milliseconds. */
 const LISTING_MS = 10_000;
@@ -72,10 +72,8 @@ async function routesWithJobs({ environment, store }: JobSteps): Promise<string[
     timeout: environment.limits.timeoutMs,
   } as const;
   const keys = await store.transact(async (tx) => {
-    const transfer = transferOf(tx);
-    const found = transfer.findKeys?.((key) => routeOfJobTable(key) !== undefined);
-    // A cluster then lists only the declared tables, and sends no rows.
-    return found ?? (await transfer.listTables({ bytesMin: Number.POSITIVE_INFINITY })).map(({ key }) => key);
+    const found = transferOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
+    return found ?? (await listJobTables(tx)).map(({ key }) => key);
   }, options);
   return keys.flatMap((key) => routeOfJobTable(key) ?? []);
 }

@@ -191,6 +191,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   guards: GuardLog | undefined = undefined;
   /** Undefined until it uses a table that may be partitioned. */
   usedLayouts: Layouts | undefined = undefined;
+  /** Set while it must stay in the shard of a partition (AP-48). */
+  confinement: { readonly partition: string; readonly onLeave: () => never } | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
   #options: ClusterStateOptions;
   /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
@@ -385,9 +387,21 @@ export class ClusterState extends ScopedState<ClusterHost> {
     });
   }
 
+  /** Called before a key is written, or its shard is asked. */
+  checkConfinement(key: string): void {
+    if (this.confinement !== undefined && !this.#isWithinConfinement(key)) this.confinement.onLeave();
+  }
+
+  #isWithinConfinement(key: string): boolean {
+    const { confinement, host } = this;
+    const { placement } = host.shards;
+    return confinement === undefined || placement.shardOf(key) === placement.shardOf(confinement.partition);
+  }
+
   /** Sends a request to the shard of a key, and to its new shard if the key has moved. */
   async #atOwner<T>(key: string, call: (part: Part) => Promise<T>): Promise<T> {
     const { placement } = this.host.shards;
+    this.checkConfinement(key);
     for (;;) {
       const { keys } = placement;
       try {
@@ -508,6 +522,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     { expected, ownsDefinition = false, isContinued = true }: SetWriteOptions = {},
   ): void {
     this.refuseUploaded(key);
+    this.checkConfinement(key);
     const former = this.writes.get(key);
     const isFirst = former?.basis === undefined || former.basis === "unread" || expected !== undefined;
     const isMixed =
@@ -653,7 +668,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { snapshot } = this;
     const keys = this.followKeys();
     this.#checkAlive();
-    if (snapshot === undefined || shards.readLocally === undefined) return undefined;
+    if (snapshot === undefined || shards.readLocally === undefined || !this.#isWithinConfinement(read.key))
+      return undefined;
     const shard = (keys ?? shards.placement).shardOf(read.key);
     const [epoch, prediction] = [keys?.epochOf(shard), this.#follows];
     const isAhead = prediction !== undefined && prediction.hasHeld !== true;
@@ -687,6 +703,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Whether the shard of `key` accepts row-level changes. */
   async takesRows(key: string): Promise<boolean> {
+    this.checkConfinement(key);
     const request = { wanted: TABLES_VERSION, mayCall: this.consistency !== "available" };
     const version = await versionOfOwner(this.host, key, request);
     return (version === undefined ? this.#reportedFeatures(key) : featuresOf(version)).rows;

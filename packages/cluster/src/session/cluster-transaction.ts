@@ -129,6 +129,18 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return id && host.shards.predictLocally?.(id);
   }
 
+  /**
+   * Makes the transaction read the copies beside a partition (PT-7).
+   *
+   * @param onLeave is called in place of any later read or write in another shard
+   * @internal
+   */
+  routeTo(partition: string, onLeave?: () => never): void {
+    const { count, number } = partitionNameOf(partition)!;
+    this.#state.layouts.visit(number, count);
+    this.#state.confinement = onLeave && { partition, onLeave };
+  }
+
   /** In a rescue, once it has read: the commits that it shows only in part. @internal */
   get rescueReport(): RescueReport | undefined {
     return this.#state.rescue?.report;
@@ -427,9 +439,6 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   ): ClusterTable<Row, string, unknown> {
     this.#state.checkUsable(this.#scope);
     checkTableKey(key);
-    // The outcomes and jobs of a route are in the shard of its partition, whose copies the calls should read.
-    const partition = partitionNameOf(key);
-    if (partition !== undefined) this.#state.layouts.visit(partition.number, partition.count);
     const own = type && ownRowType(type);
     return new ClusterTable(this.#state, this.#scope, key, own, rowPolicy(this.#state.policy, options));
   }

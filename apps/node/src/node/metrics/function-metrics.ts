@@ -29,6 +29,7 @@ interface Tally {
 
 export class FunctionMetrics {
   readonly #calls: Counter<"function" | "result">;
+  readonly #crossShardCalls: Counter<"function">;
   readonly #seconds: CallHistogram;
   readonly #tallies = new Map<string, Tally>();
 
@@ -37,6 +38,12 @@ export class FunctionMetrics {
       name: "khonsu_function_calls_total",
       help: "Calls that this node has received from callers, by function and result.",
       labelNames: ["function", "result"],
+      registers,
+    });
+    this.#crossShardCalls = new Counter({
+      name: "khonsu_function_cross_shard_calls_total",
+      help: "Mutations that have left the batch of their partition because they need another shard.",
+      labelNames: ["function"],
       registers,
     });
     this.#seconds = new CallHistogram(registers, buckets);
@@ -52,6 +59,10 @@ export class FunctionMetrics {
     totals.calls++;
     if (result === "AppError") totals.appErrors++;
     else if (result !== "ok") totals.failures++;
+  }
+
+  onCrossShardCall(name: string): void {
+    this.#crossShardCalls.inc({ function: name });
   }
 
   onSubscriptionRun(name: string): void {

@@ -1,7 +1,12 @@
 /** The jobs of the whole cluster by route and function, as the status page shows them. */
-import { type JobSummary, routeOfJobTable, summarizeJobs } from "@khonsu/app/internal";
+import {
+  describeRoute,
+  type JobSummary,
+  listJobTables,
+  routeOfJobTable,
+  summarizeJobs,
+} from "@khonsu/app/internal";
 import type { TransactionContext } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
 
 export interface JobsView {
   /** Milliseconds since 1970. */
@@ -14,17 +19,20 @@ export interface JobsView {
 const ROUTES_MAX = 100;
 
 export async function jobsView(tx: TransactionContext, prefix: string, now: number): Promise<JobsView> {
-  const tables = await transferOf(tx).listTables({ prefix, bytesMin: Number.POSITIVE_INFINITY });
+  const tables = await listJobTables(tx, prefix);
   // A job table without jobs keeps one row.
-  const routes = tables.flatMap(({ key, rows }) => {
-    const route = routeOfJobTable(key);
-    return route === undefined || rows <= 1 ? [] : { route, table: key };
-  });
+  const routes = tables.flatMap(({ key, rows }) =>
+    rows <= 1 ? [] : { route: routeOfJobTable(key)!, table: key },
+  );
   const jobs = await Promise.all(
     routes
       .slice(0, ROUTES_MAX)
       .map(async (each) =>
-        (await summarizeJobs(tx, each.route, now)).map((summary) => ({ ...each, ...summary })),
+        (await summarizeJobs(tx, each.route, now)).map((summary) => ({
+          ...each,
+          route: describeRoute(each.route),
+          ...summary,
+        })),
       ),
   );
   return { now, jobs: jobs.flat(), omitted: routes.length - jobs.length };

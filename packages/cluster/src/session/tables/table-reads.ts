@@ -49,6 +49,7 @@ interface ReadingState {
   readonly writes: { get(key: string): WriteIntent | undefined };
   readonly host: ShardClient & { readonly known: KnownTables };
   supportsTables(key: string): boolean;
+  checkConfinement(key: string): void;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
@@ -317,6 +318,7 @@ export class TableReads {
    * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be reached
    */
   async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
+    this.#state.checkConfinement(key);
     const version = await versionOfOwner(this.#state.host, key, { wanted, mayCall: true, isExact });
     if (version !== undefined) return version >= wanted;
     throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {

@@ -106,7 +106,7 @@ export function bytesOfCell(cell: string): Uint8Array {
   return bytes;
 }
 
-/** ASCII text is its own cell. Undefined if the text is not well-formed. */
+/** ASCII text is its own cell. Undefined if the text is not well-formed. @internal */
 export function cellOfText(text: string): string | undefined {
   if (isAscii(text)) return text;
   if (!text.isWellFormed()) return undefined;

@@ -1,0 +1,165 @@
+/** AP-47, AP-48: functions and jobs on the routes of partitions. */
+import { rowType, type TransactionContext } from "@khonsu/core";
+import { Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
+import { PartitionLayout, transferOf } from "@khonsu/core/tables";
+import { describe, expect, test } from "vitest";
+import { z } from "zod";
+import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
+import { newCallId } from "../src/call-id.ts";
+import { app, type Migration, type MutationContext } from "../src/index.ts";
+import { resultOf } from "../src/reply.ts";
+import { routeFor, tableOfRoute, withPartitionCount } from "../src/route.ts";
+import { resultsOf, STORES, start, type TestStore, wallClockOf } from "./stores.ts";
+
+const columns = { shop: new Int32(), cents: new Int32() };
+const Till = rowType(columns, { key: "shop", partitionBy: ["shop"] });
+const Price = rowType({ sku: new Utf8(), cents: new Int32() }, { key: "sku", partitionBy: [] });
+const tables = { tills: Till, prices: Price };
+const layout = PartitionLayout.of("tills", { by: ["shop"], count: 16 });
+const partitionOf = (shop: number) => layout.keys[layout.numberOfKey("shop", shop)!]!;
+
+type Types = typeof tables;
+
+async function pay({ tables }: MutationContext<Types, "internal">, shop: number) {
+  const price = (await tables.prices.get("tea"))!.cents;
+  const cents = ((await tables.tills.get(shop))?.cents ?? 0) + price;
+  tables.tills.upsert({ shop, cents });
+  return cents;
+}
+
+function shopApp() {
+  const fill: Migration<Types> = {
+    name: "fill",
+    run: (context) => context.tables.prices.insert({ sku: "tea", cents: 3 }),
+  };
+  const { define, mutation, query } = app({ tables, migrations: [fill] });
+  const common = {
+    access: "internal",
+    route: "tills({shop})",
+    args: z.object({ shop: z.int(), other: z.int().optional(), route: z.string().optional() }),
+  } as const;
+  const sell = mutation({
+    ...common,
+    run: async (context, { shop, other }) => {
+      const cents = await pay(context, shop);
+      return other === undefined ? cents : cents + (await pay(context, other));
+    },
+  });
+  return define({
+    sell,
+    later: mutation({
+      ...common,
+      run: ({ jobs }, { shop, other = shop, route }) => jobs.add(sell, { shop: other }, { route }),
+    }),
+    price: query({ ...common, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
+  });
+}
+
+const read = <T>({ runtime, store }: TestStore, body: (tx: TransactionContext) => T) =>
+  runtime.settle(store.transact(body));
+const rowsOf = (subject: TestStore, key: string) =>
+  read(subject, async (tx) => (await transferOf(tx).listTables({ key }))[0]?.rows);
+
+test("an argument names the partition of the row with that value, whatever its form", () => {
+  const Row = rowType({ n: new Int64(), text: new Utf8() }, { key: ["n", "text"] });
+  const both = PartitionLayout.of("t", { by: ["n", "text"], count: 256 });
+  const [number] = both.split(Row.toBatch([{ n: 7n, text: "é, b" }])).keys();
+  const route = withPartitionCount("t({n}, {text})", 256);
+  for (const n of ["7", '"7"', '{"$bigint":"7"}'])
+    expect(routeFor(route, `{"n":${n},"text":"é, b"}`)).toBe(both.keys[number!]);
+  for (const args of [undefined, "{", "null", '{"n":null,"text":"\\ud800"}'])
+    expect(both.keys).toContain(routeFor(route, args));
+  expect(withPartitionCount("tills(7)", 16)).toBe(partitionOf(7));
+});
+
+test("a route of a partitioned table needs one value for each column, and any other keeps its meaning", () => {
+  const { mutation } = app({ tables });
+  for (const route of ["tills({a}, {b})", "tills()", "tills(x{a})"])
+    expect(() => mutation({ route, run() {} })).toThrow("as in tills({shop})");
+  for (const route of ["prices({a}, {b})", "other()"])
+    expect(mutation({ route, run() {} }).route).toBe(route);
+});
+
+describe.each(STORES)("on %s", (_, open) => {
+  test("a call that is sent again runs once, also after the table has got other partitions", async () => {
+    await using subject = await open();
+    const caller = { kind: "client", name: "", isReadOnly: false } as const;
+    const request = { name: "sell", args: '{"shop":5}', caller, id: newCallId(wallClockOf(subject)) };
+    for (const partitions of [4, 64, 16]) {
+      const { running } = await start(shopApp(), subject);
+      expect(await subject.runtime.settle(running.respond(request).then(resultOf))).toBe(3);
+      await read(subject, (tx) => tx.alterTable("tills", { partitions }));
+      expect(await resultsOf(subject, [running.internal.sell({ shop: partitions })])).toEqual([3]);
+      await subject.runtime.settle(running.close());
+    }
+    expect(await rowsOf(subject, tableOfRoute(partitionOf(5), "khonsu.calls.v2"))).toBe(2);
+  });
+
+  test("a job stays in the partition of its call, or goes to the one that it names", async () => {
+    await using subject = await open();
+    const { running } = await start(shopApp(), subject);
+    const { later } = running.internal;
+    await resultsOf(subject, [
+      later({ shop: 1 }),
+      later({ shop: 1, other: 2, route: "tills({shop})" }),
+      later({ shop: 1, route: "tills(3)" }),
+    ]);
+    await subject.runtime.settle(running.close());
+    // A new start has to find the jobs that have not run.
+    await start(shopApp(), subject);
+    await subject.runtime.settle(new Promise((resolve) => subject.runtime.schedule(1000, () => resolve(0))));
+    const tills = await read(subject, (tx) => tx.table("tills", Till).page());
+    expect(tills.rows).toEqual([
+      { shop: 1, cents: 6 },
+      { shop: 2, cents: 3 },
+    ]);
+    for (const shop of [1, 2, 3])
+      expect(await rowsOf(subject, tableOfRoute(partitionOf(shop), "khonsu.jobs.v1"))).toBe(1);
+  });
+
+  test("a migration converts a table, and a deployment without one is told to", async () => {
+    await using subject = await open();
+    await read(subject, async (tx) => {
+      await tx.defineTable("tills", rowType(columns, { key: "shop" }));
+      await tx.table("tills").insert({ shop: 1, cents: 5 });
+    });
+    await expect(start(app({ tables }).define({}), subject)).rejects.toThrow("alterTable");
+    const convert: Migration<Types> = {
+      name: "convert",
+      run: ({ tx }) => tx.alterTable("tills", { partitionBy: ["shop"] }),
+    };
+    await start(app({ tables, migrations: [convert] }).define({}), subject);
+    const described = await read(subject, (tx) =>
+      Promise.all(["tills", "prices"].map((name) => tx.describeTable(name))),
+    );
+    expect(described).toMatchObject([{ partitions: 16, rowCount: 1 }, { partitionBy: [] }]);
+  });
+});
+
+test("a call that needs another shard leaves its batch, so the others commit while that shard is down", async () => {
+  const nodes = await TestCluster.open({ seed: 1, nodes: 3, shards: 3, replicas: 1 });
+  await nodes.until(() => nodes.leaderOf(1) !== undefined);
+  const node = nodes.leaderOf(1)!;
+  const subject = {
+    store: nodes.node(node).session(),
+    runtime: nodes.runtime,
+    [Symbol.asyncDispose]: async () => nodes.close(),
+  };
+  await using _ = subject;
+  const shopIn = (shard: number) =>
+    [1, 2, 3, 4, 5, 6, 7, 8, 9].find((shop) => nodes.placement.shardOf(partitionOf(shop)) === shard)!;
+  const [shop, other] = [shopIn(1), shopIn(0)];
+  const { running, events } = await start(shopApp(), subject);
+  const { price, sell } = running.internal;
+  const crossings = () => events.filter(({ kind }) => kind === "crossedShards").length;
+  expect(await resultsOf(subject, [sell({ shop }), sell({ shop, other }), sell({ shop })])).toEqual([
+    3, 12, 6,
+  ]);
+  expect(crossings()).toBe(1);
+  for (const id of nodes.ids) if (id !== node) nodes.crash(id);
+  const startedAt = nodes.runtime.now();
+  const stuck = sell({ shop, other }).catch((error) => error.code);
+  expect(await resultsOf(subject, [sell({ shop }), price({ shop }), sell({ shop })])).toEqual([12, 3, 15]);
+  expect(nodes.runtime.now() - startedAt).toBeLessThan(100);
+  expect(await nodes.runtime.settle(stuck)).toMatch(/KHONSU_(UNAVAILABLE|TIMEOUT)/);
+});
