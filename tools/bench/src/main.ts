@@ -15,6 +15,7 @@ import { CLUSTER_GROUPS } from "./suites/cluster.ts";
 import { suites } from "./suites/index.ts";
 import { LOAD_GROUPS } from "./suites/load.ts";
 import { ORDER_GROUPS } from "./suites/orders.ts";
+import { PARTITION_GROUPS } from "./suites/partitions.ts";
 import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
 import type { OrdersOptions, Suite } from "./suites/suite.ts";
 
@@ -24,6 +25,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   load: LOAD_GROUPS,
   cluster: CLUSTER_GROUPS,
   orders: ORDER_GROUPS,
+  partitions: PARTITION_GROUPS,
 };
 
 interface BenchOptions extends OrdersOptions {

@@ -11,6 +11,7 @@ import { jobs } from "./jobs.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
 import { minutesOfOrders, orders } from "./orders.ts";
+import { partitions } from "./partitions.ts";
 import { rows } from "./rows.ts";
 import { rules } from "./rules.ts";
 import { scaling } from "./scaling.ts";
@@ -47,6 +48,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   flight: suite(flight, 3, 1),
   smallbank: suite(smallBank, 7, 3),
   orders: { measure: orders, minutes: minutesOfOrders },
+  partitions: suite(partitions, 6, 2),
   ycsb: suite(ycsb, 12, 5),
   cluster: suite(cluster, 20, 4.5),
   split: suite(split, 5, 1),

@@ -2,7 +2,7 @@
  * The nine tables of TPC-C (clause 1.3). Amounts are whole cents, and rates such as taxes are in basis
  * points, so that all stores compute exactly the same values.
  */
-import { date, optional, type RowOf, rowType } from "@khonsu/core";
+import { date, optional, type PartitionOptions, type RowOf, rowType } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 
 const int = new Int32();
@@ -33,10 +33,13 @@ export function recordOf<N extends string, T>(names: readonly N[], make: (name: 
 
 const texts = <N extends string>(names: readonly N[]) => recordOf(names, () => text);
 
-export const TABLES = {
+/** @param column the one with the warehouse; undefined for a table that all warehouses share */
+type Layout = <const N extends string = never>(column?: N) => PartitionOptions<N>;
+
+const tablesWith = (layout: Layout) => ({
   warehouse: rowType(
     { w_id: int, w_name: text, ...texts(addressColumns("w")), w_tax: int, w_ytd: cents },
-    { key: "w_id" },
+    { key: "w_id", ...layout("w_id") },
   ),
   district: rowType(
     {
@@ -48,7 +51,7 @@ export const TABLES = {
       d_ytd: cents,
       d_next_o_id: int,
     },
-    { key: ["d_w_id", "d_id"] },
+    { key: ["d_w_id", "d_id"], ...layout("d_w_id") },
   ),
   customer: rowType(
     {
@@ -72,6 +75,7 @@ export const TABLES = {
     },
     {
       key: ["c_w_id", "c_d_id", "c_id"],
+      ...layout("c_w_id"),
       indexes: { byName: { on: ["c_w_id", "c_d_id", "c_last", "c_first"] } },
     },
   ),
@@ -88,11 +92,11 @@ export const TABLES = {
       h_amount: cents,
       h_data: text,
     },
-    { key: ["h_c_w_id", "h_c_d_id", "h_c_id", "h_number"] },
+    { key: ["h_c_w_id", "h_c_d_id", "h_c_id", "h_number"], ...layout("h_c_w_id") },
   ),
   new_order: rowType(
     { no_w_id: int, no_d_id: int, no_o_id: int },
-    { key: ["no_w_id", "no_d_id", "no_o_id"] },
+    { key: ["no_w_id", "no_d_id", "no_o_id"], ...layout("no_w_id") },
   ),
   orders: rowType(
     {
@@ -107,6 +111,7 @@ export const TABLES = {
     },
     {
       key: ["o_w_id", "o_d_id", "o_id"],
+      ...layout("o_w_id"),
       indexes: { byCustomer: { on: ["o_w_id", "o_d_id", "o_c_id", "o_id"] } },
     },
   ),
@@ -123,9 +128,12 @@ export const TABLES = {
       ol_amount: cents,
       ol_dist_info: text,
     },
-    { key: ["ol_w_id", "ol_d_id", "ol_o_id", "ol_number"] },
+    { key: ["ol_w_id", "ol_d_id", "ol_o_id", "ol_number"], ...layout("ol_w_id") },
   ),
-  item: rowType({ i_id: int, i_im_id: int, i_name: text, i_price: cents, i_data: text }, { key: "i_id" }),
+  item: rowType(
+    { i_id: int, i_im_id: int, i_name: text, i_price: cents, i_data: text },
+    { key: "i_id", ...layout() },
+  ),
   stock: rowType(
     {
       s_w_id: int,
@@ -137,9 +145,14 @@ export const TABLES = {
       s_remote_cnt: int,
       s_data: text,
     },
-    { key: ["s_w_id", "s_i_id"] },
+    { key: ["s_w_id", "s_i_id"], ...layout("s_w_id") },
   ),
-};
+});
+
+export const TABLES = tablesWith(() => ({}));
+export const PARTITIONED_TABLES = tablesWith((column) => ({
+  partitionBy: column === undefined ? [] : [column],
+}));
 
 export type TableName = keyof typeof TABLES;
 export type TableRow<N extends TableName> = RowOf<(typeof TABLES)[N]>;

@@ -1,0 +1,92 @@
+/** A read or write by key in a partitioned table, beside the same in an ordinary one. */
+import { fileURLToPath } from "node:url";
+import { connectApp } from "@khonsu/app/client";
+import { Khonsu, type Store, type TransactionContext } from "@khonsu/core";
+import { connectCluster } from "@khonsu/transport-connect";
+import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
+import { startCluster } from "../cluster/test-cluster.ts";
+import { type BenchCase, type CompareOptions, compare, type Prepared } from "../compare.ts";
+import { concurrently } from "../concurrently.ts";
+import type { MeasuredRow } from "../report/row.ts";
+import type accountsApp from "./accounts-app.ts";
+import { TABLES, type TableName } from "./accounts-app.ts";
+
+const ROWS = 100_000;
+const CALLERS = 64;
+const NAMES: readonly TableName[] = ["partitioned", "ordinary"];
+
+type Body = (table: TableName, id: number) => (tx: TransactionContext) => unknown;
+
+const BODIES: Readonly<Record<string, Body>> = {
+  get: (table, id) => (tx) => tx.table(table, TABLES[table]).get(id),
+  update: (table, id) => (tx) => tx.table(table, TABLES[table]).update(id, { balance: id }),
+  upsert: (table, id) => (tx) => tx.table(table, TABLES[table]).upsert({ id, owner: "someone", balance: id }),
+};
+
+async function fill(store: Pick<Store, "transact">): Promise<void> {
+  const rows = Array.from({ length: ROWS }, (_, id) => ({ id, owner: `owner ${id}`, balance: 0 }));
+  for (const name of NAMES) {
+    await store.transact((tx) => tx.defineTable(name, TABLES[name]));
+    await store.transact((tx) => tx.append(name, TABLES[name].toBatch(rows)));
+  }
+}
+
+function caseOf(
+  name: string,
+  operations: number,
+  callers: number,
+  operation: (table: TableName, id: number) => Promise<unknown>,
+): BenchCase {
+  const prepare = (table: TableName): Prepared => {
+    let id = 0;
+    const next = () => {
+      id = (id + 7919) % ROWS;
+      return operation(table, id);
+    };
+    const inTurn = async (count: number) => {
+      for (let i = 0; i < count; i++) await next();
+    };
+    return { run: callers === 1 ? inTurn : concurrently(callers, next) };
+  };
+  const subjects = NAMES.map((table) => ({ name: `khonsu, ${table}`, prepare: () => prepare(table) }));
+  return { name, operations, subjects, warmUp: operations, slice: operations / (callers === 1 ? 100 : 1) };
+}
+
+export async function embeddedByKey(operations: number, options: CompareOptions): Promise<MeasuredRow[]> {
+  await using db = await Khonsu.open();
+  await fill(db);
+  const cases = Object.entries(BODIES).map(([name, body]) =>
+    caseOf(`${name}, embedded`, operations, 1, (table, id) => db.transact(body(table, id))),
+  );
+  return await compare(cases, options);
+}
+
+export async function nodeByKey(operations: number, options: CompareOptions): Promise<MeasuredRow[]> {
+  const app = { module: fileURLToPath(new URL("./accounts-app.ts", import.meta.url)) };
+  await using resources = new AsyncDisposableStack();
+  const node = await startCluster((directory) => khonsuCluster(directory, 1, undefined, { app }));
+  resources.defer(() => node.close());
+  const client = resources.use(await connectCluster({ addresses: [...node.addresses] }));
+  const api = resources.adopt(connectApp<typeof accountsApp>({ addresses: [...node.addresses] }), (each) =>
+    each.close(),
+  );
+  await fill(client);
+  const functions = {
+    get: { partitioned: api.getPartitioned, ordinary: api.getOrdinary },
+    update: { partitioned: api.updatePartitioned, ordinary: api.updateOrdinary },
+  };
+  const cases = [1, CALLERS].flatMap((callers) => {
+    const [count, who] = callers === 1 ? [operations / 10, "1 caller"] : [operations, `${callers} callers`];
+    return [
+      ...Object.entries(BODIES).map(([name, body]) =>
+        caseOf(`${name}, client of a node, ${who}`, count, callers, (table, id) =>
+          client.transact(body(table, id)),
+        ),
+      ),
+      ...Object.entries(functions).map(([name, byTable]) =>
+        caseOf(`${name}, function in a node, ${who}`, count, callers, (table, id) => byTable[table]({ id })),
+      ),
+    ];
+  });
+  return await compare(cases, options);
+}

@@ -1,0 +1,95 @@
+/** Order entry, partitioned by warehouse: one node beside three, and then a fourth that joins under load. */
+import { dirname } from "node:path";
+import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
+import { NodeProcess } from "../../../../apps/node/src/launcher/node-process.ts";
+import { compare } from "../compare.ts";
+import type { Contest } from "../orders/contest.ts";
+import type { AuditedStore } from "../orders/stores/audited-store.ts";
+import { NodeStore, settingsOfApp } from "../orders/stores/node-store.ts";
+import type { Detail, SuiteResult } from "../report/row.ts";
+import { timed } from "../timed.ts";
+import { type MeasuredRun, median, microsecondsEach, rowsByNode, sharesOf, withCpuTime } from "./shares.ts";
+
+/** Three for each of 24 warehouses. Each calls one node, whichever has its warehouse. */
+const CALLERS = 72;
+/** The default is ten minutes. */
+const COOLDOWN_MS = 3000;
+const JOIN_ROUNDS_MAX = 90;
+
+interface Subject {
+  readonly audited: AuditedStore;
+  readonly nodes: readonly NodeProcess[];
+  readonly runs: MeasuredRun[];
+}
+
+function settingsOf(shards: number, shardBytes = 0) {
+  const placement = { shards, replicas: 1, shardBytes, cooldownMs: COOLDOWN_MS };
+  return { ...settingsOfApp("partitioned-app"), placement };
+}
+
+async function start(contest: Contest, ...args: Parameters<typeof NodeStore.create>): Promise<Subject> {
+  const store = await NodeStore.create(...args);
+  return {
+    audited: await contest.start(store, CALLERS),
+    nodes: store.cluster.members as NodeProcess[],
+    runs: [],
+  };
+}
+
+export async function threeNodes(contest: Contest): Promise<SuiteResult> {
+  const { plan } = contest;
+  const all = [
+    await start(contest, "three nodes", 3, settingsOf(3)),
+    await start(contest, "one node", 1, settingsOf(1)),
+    await start(contest, "one node, not partitioned", 1),
+  ];
+  const subjects = all.map(({ audited, nodes, runs }) =>
+    timed(audited.store.name, plan, runs, (seconds) =>
+      withCpuTime(nodes, () => audited.drive(seconds, CALLERS)),
+    ),
+  );
+  const name = `order entry, ${CALLERS} callers`;
+  const rows = await compare([{ name, subjects, operations: 1 }], { suite: "partitions", ...plan });
+  const details: Detail[] = [];
+  for (const { audited, nodes, runs } of all) {
+    await audited.audit(`"${name}"`);
+    const ratios = runs.map((run, round) => microsecondsEach(all[0]!.runs[round]!) / microsecondsEach(run));
+    const shares = await sharesOf(audited.store.name, nodes, runs);
+    details.push({ ...shares, "three nodes × this": Number(median(ratios).toFixed(2)) });
+  }
+  return { rows, details };
+}
+
+/** No command is given: a shard splits because the new node has no data. Any call that fails ends the run. */
+export async function fourthNode(contest: Contest): Promise<SuiteResult> {
+  const { scale, seconds } = contest.plan;
+  // About twice the size of a shard, so that it splits for a new node and for no other reason.
+  const settings = settingsOf(3, 600 * scale.warehouses * scale.items);
+  const { audited, nodes } = await start(contest, "four nodes", 3, settings);
+  const [port] = await freePorts(1);
+  const joining = { ...settings, cluster: "bench", join: [`1@${nodes[0]!.address}`] };
+  const fourth = await NodeProcess.configure(dirname(nodes[0]!.data), 4, port!, joining);
+  try {
+    const four = [...nodes, fourth];
+    const drive = () => withCpuTime(four, () => audited.drive(seconds, CALLERS));
+    const startedAt = performance.now();
+    const runs = [(await Promise.all([drive(), fourth.serve()]))[0]];
+    while ((await rowsByNode(four))[3] === 0) {
+      if (runs.push(await drive()) > JOIN_ROUNDS_MAX) throw new Error("The fourth node has got no rows");
+    }
+    const joined = {
+      "seconds until it has rows": Math.round((performance.now() - startedAt) / 1000),
+      "calls meanwhile": runs.reduce((sum, { count }) => sum + count, 0),
+      "slowest call ms": Math.round(
+        runs.flatMap((run) => run.latencies).reduce((a, b) => Math.max(a, b)) / 1000,
+      ),
+    };
+    // The new node has yet to compile its code.
+    await audited.drive(contest.plan.compileSeconds, CALLERS);
+    const after = [await drive(), await drive(), await drive()];
+    await audited.audit("a fourth node has joined");
+    return { rows: [], details: [{ ...(await sharesOf("a fourth node joins", four, after)), ...joined }] };
+  } finally {
+    await fourth.end("SIGKILL");
+  }
+}

@@ -1,0 +1,53 @@
+/** What partitions cost an operation by key, and how they divide order entry among nodes. */
+import { Contest } from "../orders/contest.ts";
+import { scaleOf } from "../orders/workload/distributions.ts";
+import { embeddedByKey, nodeByKey } from "../partitions/by-key.ts";
+import { fourthNode, threeNodes } from "../partitions/order-entry.ts";
+import { count } from "../report/chart.ts";
+import type { SuiteResult } from "../report/row.ts";
+import type { SuiteOptions } from "./suite.ts";
+
+const WAREHOUSES = 24;
+const FULL = { items: 5000, operations: 5000, rounds: 7, seconds: 2, warmSeconds: 1, compileSeconds: 20 };
+const QUICK = { items: 1000, operations: 1000, rounds: 3, seconds: 1, warmSeconds: 0, compileSeconds: 3 };
+
+type Group = (options: SuiteOptions, plan: typeof FULL) => Promise<SuiteResult>;
+
+function inContest(measure: (contest: Contest) => Promise<SuiteResult>): Group {
+  return async ({ progress, rows }, { items, ...lengths }) => {
+    await using contest = new Contest({ ...lengths, scale: scaleOf(WAREHOUSES, rows ?? items), progress });
+    return await measure(contest);
+  };
+}
+
+function byKey(measure: typeof embeddedByKey, factor: number): Group {
+  return async ({ progress }, { operations, rounds }) => ({
+    rows: await measure(factor * operations, { suite: "partitions", rounds, progress }),
+    details: [],
+  });
+}
+
+/** By their names for `--only`. */
+const GROUPS: Readonly<Record<string, Group>> = {
+  embedded: byKey(embeddedByKey, 60),
+  "one-node": byKey(nodeByKey, 1),
+  "three-nodes": inContest(threeNodes),
+  "fourth-node": inContest(fourthNode),
+};
+
+export const PARTITION_GROUPS: readonly string[] = Object.keys(GROUPS);
+
+export async function partitions(options: SuiteOptions): Promise<SuiteResult> {
+  const plan = options.quick ? QUICK : FULL;
+  const results: SuiteResult[] = [];
+  for (const [name, group] of Object.entries(GROUPS))
+    if (options.only === undefined || options.only === name) results.push(await group(options, plan));
+  return {
+    rows: results.flatMap((result) => result.rows),
+    details: results.flatMap((result) => result.details),
+    notes: [
+      `Order entry has ${WAREHOUSES} warehouses and ${count(options.rows ?? plan.items)} items, in 16 partitions.`,
+      "Each shard has one replica. All nodes share this machine, so their rates show no speed-up.",
+    ],
+  };
+}
