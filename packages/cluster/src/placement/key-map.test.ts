@@ -86,3 +86,18 @@ describe("a key map", () => {
     }
   });
 });
+
+test("PT-6: the token of a partition follows from its number alone, whatever the table and the delimiter", () => {
+  for (const delimiter of [undefined, "/", "\u0000"]) {
+    const map = new KeyMap({ shardCount: 3, delimiter });
+    for (const table of ["orders", "a/b"]) {
+      const keys = ["1.0", "16.3", "16*3", "64.12", "2.1", "256.255"].map(
+        (suffix) => `\u0000khonsu\u0000${table}\u0000${suffix}`,
+      );
+      expect(keys.map((key) => map.hashOf(key))).toEqual([
+        0, 0x30000000, 0x30000000, 0x30000000, 0x80000000, 0xff000000,
+      ]);
+      expect(keys.map((key) => map.shardOf(key))).toEqual([0, 0, 0, 0, 1, 2]);
+    }
+  }
+});

@@ -35,10 +35,10 @@ import {
 } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
+import { tableMetadata } from "./partitions/open-partition.ts";
 import { rowOfTable } from "./partitions/table-values.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { localHandle } from "./tables/local-table.ts";
-import { ownMetadata } from "./tables/own-metadata.ts";
 import { awaitDefinition } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { SHARD_TABLES } from "./tables/table-source.ts";
@@ -426,8 +426,8 @@ export class ClusterTable<
 
   #handleFor(operation: TableOperation, given: SomeRowType | undefined): AnyTable {
     const [name, policy] = [this.#name, this.#policy];
-    const metadata = () => operation.awaited("metadata", () => ownMetadata(this.#state, name));
-    const type = (given ?? rowTypeOf(name, metadata(), policy.keyColumn)) as SomeRowType<Row>;
+    const type = (given ??
+      rowTypeOf(name, tableMetadata(operation, name), policy.keyColumn)) as SomeRowType<Row>;
     return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
   }
 

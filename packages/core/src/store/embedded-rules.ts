@@ -20,6 +20,7 @@ import { readMetadata } from "../row-api/embedded-tables.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
+import { isSamePartitioning } from "../row-codec/partitioning.ts";
 import type { StoredTables } from "../rules/partitioned-store.ts";
 import { ALL_ROWS, type RuleStore } from "../rules/rule-store.ts";
 import type { RuledTable, Sequence } from "../rules/ruled-table.ts";
@@ -204,7 +205,10 @@ export class EmbeddedRuleStore implements StoredTables {
     const state = this.#state;
     const version = state.visible(name);
     const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
-    const definition = isWritten ? undefined : guardedDefinitionOf(version?.value);
+    const stored = guardedDefinitionOf(version?.value);
+    // An earlier write has not passed the rules, so the table must have none. It may be a partition.
+    const definition =
+      isWritten && (stored?.rules !== undefined || !isPartitionKey(name)) ? undefined : stored;
     guard = { name, version, asOf: state.snapshot, definition, ranges: undefined, parents: NONE };
     this.guards = appended(this.guards, guard);
     if (this.guards.length > SEARCHED_MAX) this.#guardsByName ??= byName(this.guards);
@@ -238,6 +242,12 @@ function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undef
   return a === b || (a !== undefined && b !== undefined && encodeDefinition(a) === encodeDefinition(b));
 }
 
+/** As in a shard, only the partitioning counts unless there are rules. */
+function guardAlike(a: TableDefinition | undefined, b: TableDefinition | undefined): boolean {
+  const hasRules = (a?.rules ?? b?.rules) !== undefined;
+  return hasRules ? haveSameText(a, b) : isSamePartitioning(a?.partitioning, b?.partitioning);
+}
+
 /**
  * Checks a transaction with writes against the commits since it began, whether or not it has met a rule.
  *
@@ -258,11 +268,11 @@ export function certifyRules(state: TransactionState): void {
   }
 }
 
-/** A partition without rules needs none while it has the definition that the transaction has seen (PT-4). */
+/** A partition without rules needs none while it has the layout that the transaction has seen (PT-4). */
 function needsGuard(state: TransactionState, key: string): boolean {
   const newest = guardedDefinitionOf(state.host.manager.findTable(key)?.value);
   if (!isPartitionKey(key)) return newest !== undefined;
-  return newest?.rules !== undefined || !haveSameText(newest, guardedDefinitionOf(state.visible(key)?.value));
+  return newest?.rules !== undefined || !guardAlike(newest, guardedDefinitionOf(state.visible(key)?.value));
 }
 
 function isKept(
@@ -271,7 +281,7 @@ function isKept(
 ): boolean {
   const table = newest?.value;
   const isReplaced = newest !== undefined && newest.timestamp > asOf;
-  if (!haveSameText(definition, guardedDefinitionOf(table)) || (isReplaced && ranges !== undefined))
+  if (!guardAlike(definition, guardedDefinitionOf(table)) || (isReplaced && ranges !== undefined))
     return false;
   if (!(table instanceof Table)) return parents.length === 0;
   if (!isReplaced && table.timestamp <= asOf) return true;

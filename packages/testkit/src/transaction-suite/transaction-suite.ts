@@ -24,6 +24,7 @@ import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { CONVERSION_CASES } from "./tables/conversion-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
 import { PARTITION_CASES } from "./tables/partition-cases.ts";
+import { PARTITION_VALUE_CASES } from "./tables/partition-value-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
 import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
 import { REPLACE_CASES } from "./tables/replace-cases.ts";
@@ -62,6 +63,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...RULE_CASES,
     ...RULE_CHANGE_CASES,
     ...PARTITION_CASES,
+    ...PARTITION_VALUE_CASES,
     ...CONVERSION_CASES,
   })) {
     test(name, async () => {

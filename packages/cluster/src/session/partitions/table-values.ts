@@ -8,6 +8,7 @@ import { andThen } from "@khonsu/core/internal";
 import { doRowsFit, joinPartitions, layoutOf, type PartitionLayout } from "@khonsu/core/tables";
 import { chunksOf, type KeyValue, type StoredValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
+import { isPresent } from "../read-log.ts";
 import type { FoundRow } from "../row-reads.ts";
 import { findRow } from "../tables/find-row.ts";
 import { certainOwnMetadata } from "../tables/own-metadata.ts";
@@ -57,7 +58,12 @@ export async function valueOfTable(
   return await readTable<StoredValue>(state, {
     name,
     numberIn: () => undefined,
-    read: (key) => state.value(key, isLookup),
+    async read(key) {
+      const hasOwnRows = key !== name && state.writes.get(key)?.intent.kind === "merge";
+      const value = await state.value(key, isLookup);
+      // They would make an absent partition look present.
+      return hasOwnRows && !isPresent(state.reads.get(key)!) ? undefined : value;
+    },
     join(parts) {
       // Under read committed the columns may change between two partitions.
       const isMixed = parts.some(({ schema }) => !doRowsFit(parts[0]!.schema, schema));
@@ -94,7 +100,13 @@ function readTable<T>(state: ClusterState, read: TableRead<T>): MaybePromise<T |
   return andThen(reading, (parts) => {
     const wrong = keys.find((key, i) => parts[i] === undefined || !fits(key));
     if (wrong === undefined) return read.join(parts as T[]);
-    return layouts.refresh(layout, wrong).then(() => readAgain(state, read));
+    return layouts.refresh(layout, wrong).then(
+      () => readAgain(state, read),
+      (error: unknown) => {
+        // A later operation has made the layout that this read has not found.
+        throw !isOwn && state.writes.get(name)?.ownsDefinition === true ? converted(name) : error;
+      },
+    );
   });
 }
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { AlterOptions, TransactionContext } from "@khonsu/core";
 import { type Cases, run } from "../steps.ts";
 import { LEVELS } from "./families.ts";
-import { layoutFaults, openSales, PlainSale, rowsIn, SALES, Sale, salesOf } from "./shops.ts";
+import { layoutFaults, openSales, PlainSale, rowsIn, SALES, Sale, salesOf, saleType } from "./shops.ts";
 
 /**
  * From the layout of `Sale`, through each other kind, and back. The second keeps the keys of the partitions.
@@ -81,6 +81,37 @@ export const CONVERSION_CASES: Cases = {
     assert.deepEqual(await rowsIn(stores, "sales"), SALES);
   },
 
+  "PT-10: a writer that continues after a conversion fails or loses nothing": async (stores) => {
+    await openSales(stores);
+    for (const [i, write] of WRITES.entries()) {
+      for (const [j, options] of CONVERSIONS.entries()) {
+        await rowsIn(stores, "sales");
+        await using writer = stores.second.begin({ isolation: "read-committed" });
+        await stores.settle(Promise.resolve(write(writer)));
+        await run(stores, (tx) => tx.alterTable("sales", options));
+        const end = async () => {
+          await READS[(i + j) % READS.length]!(writer);
+          await salesOf(writer).insert({ ...row, shop: 1 });
+          await writer.commit();
+          return 2;
+        };
+        const written = await stores.settle(end()).catch((error: { retryable?: boolean }) => {
+          assert.equal(error.retryable, true, String(error));
+          return 0;
+        });
+        assert.deepEqual(await run(stores, (tx) => layoutFaults(tx, "sales")), []);
+        assert.equal(
+          await run(stores, (tx) =>
+            salesOf(tx)
+              .by("byNote")
+              .delete({ prefix: [row.note] }),
+          ),
+          written,
+        );
+      }
+    }
+  },
+
   "PT-10: a transaction sees its own rows before and after its conversion": async (stores) => {
     await openSales(stores);
     for (const options of CONVERSIONS) {
@@ -94,6 +125,71 @@ export const CONVERSION_CASES: Cases = {
         }),
       );
       assert.deepEqual(await rowsIn(stores, "sales"), SALES);
+    }
+  },
+
+  "PT-10: a rollback to a savepoint undoes a conversion, and keeps the rows before it": async (stores) => {
+    await openSales(stores);
+    for (const [i, options] of CONVERSIONS.entries()) {
+      const body = async (tx: TransactionContext) => {
+        const sales = salesOf(tx);
+        sales.upsert(row);
+        await sales.count();
+        tx.savepoint("before");
+        await tx.alterTable("sales", options);
+        await sales.deleteRange({});
+        tx.rollbackTo("before");
+        assert.equal(await sales.count(), SALES.length + 1);
+        await sales.insert({ ...row, shop: 1 });
+      };
+      await run(stores, body, { isolation: LEVELS[i % LEVELS.length]!, maxRetries: 2 });
+      assert.deepEqual(await run(stores, (tx) => layoutFaults(tx, "sales")), []);
+      assert.equal(
+        await run(stores, (tx) =>
+          salesOf(tx)
+            .by("byNote")
+            .delete({ prefix: [row.note] }),
+        ),
+        2,
+      );
+      await run(stores, (tx) => tx.alterTable("sales", options));
+    }
+  },
+
+  "PT-4: a read after a blind write under an outdated layout does not show that row alone": async (
+    stores,
+  ) => {
+    await openSales(stores);
+    for (const isolation of LEVELS) {
+      await run(stores, (tx) => tx.alterTable("sales", { partitions: 1 }));
+      await rowsIn(stores, "sales");
+      await run(stores, (tx) => tx.alterTable("sales", { partitions: 2 }));
+      const counts = new Set<unknown>();
+      const body = async (tx: TransactionContext) => {
+        salesOf(tx).upsert(row);
+        counts.add((await tx.read("sales"))?.numRows);
+      };
+      await stores.settle(stores.second.transact(body, { isolation }));
+      assert.deepEqual([...counts], [SALES.length + 1]);
+    }
+  },
+
+  "PT-2: one transaction drops a table and creates another under its name": async (stores) => {
+    const creations: ((tx: TransactionContext) => unknown)[] = [
+      (tx) => salesOf(tx).insert(row),
+      (tx) => tx.table("sales", PlainSale).upsert(row),
+      (tx) => tx.append("sales", Sale.toBatch([row])),
+      (tx) => tx.table("sales", saleType({ partitionBy: ["id"], partitions: 4 })).upsert(row),
+    ];
+    for (const create of creations) {
+      await openSales(stores);
+      const body = async (tx: TransactionContext) => {
+        await Promise.all([tx.delete("sales"), create(tx)]);
+        assert.deepEqual([...(await salesOf(tx).rows())], [row]);
+      };
+      await stores.settle(stores.second.transact(body));
+      assert.deepEqual(await run(stores, async (tx) => [...(await salesOf(tx).rows())]), [row]);
+      assert.deepEqual(await run(stores, (tx) => layoutFaults(tx, "sales")), []);
     }
   },
 

@@ -5,6 +5,7 @@ import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { batchTableOf, keyIndexOf, transferOf } from "@khonsu/core/tables";
 import { type Cases, keysOf, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
+import { LEVELS } from "./families.ts";
 import { VIOLATED } from "./orders.ts";
 import { layoutFaults, openSales, PlainSale, rowsIn, SALES, Sale, salesOf, saleType } from "./shops.ts";
 
@@ -103,6 +104,91 @@ export const PARTITION_CASES: Cases = {
       await openSales(stores, type);
       for (const write of writes) await compare(stores, write);
     }
+  },
+
+  "PT-4: writes of every kind follow each other in one transaction": async (stores) => {
+    let id = 100;
+    const row = () => ({ shop: 1, id: id++, note: "new" });
+    const writes: ((tx: TransactionContext, name: string, row: (typeof SALES)[number]) => unknown)[] = [
+      (tx, name, added) => tx.table(name, PlainSale).upsert(added),
+      (tx, name, added) => tx.table(name, PlainSale).insert(added),
+      (tx, name, added) => tx.append(name, Sale.toBatch([added])),
+      (tx, name, added) => tx.write(name, Sale.toBatch([added, SALES[9]!])),
+      (tx, name) => tx.table(name, PlainSale).deleteRange({ prefix: [1] }),
+      (tx, name, { id }) =>
+        tx.defineTable(name, { key: ["shop", "id"], indexes: { [`by${id}`]: { on: ["id"] } } }),
+    ];
+    for (const type of [Sale, LAYOUTS[2]!]) {
+      await openSales(stores, type);
+      for (const [i, first] of writes.entries()) {
+        for (const [j, second] of writes.entries()) {
+          const rows = [row(), row()] as const;
+          const body = async (tx: TransactionContext) => {
+            // IS-14: nothing is awaited in between.
+            const [sales, plain] = ["sales", "plain"].map((name) => {
+              const read = () => tx.table(name, PlainSale).get([1, rows[0].id]);
+              const all = async () => sorted(Sale.each([(await tx.read(name))!]));
+              const steps = [
+                read(),
+                first(tx, name, rows[0]),
+                read(),
+                all(),
+                second(tx, name, rows[1]),
+                all(),
+              ];
+              return Promise.all(steps);
+            });
+            assert.deepEqual(...((await Promise.all([sales, plain])) as [unknown, unknown]));
+          };
+          await run(stores, body, { isolation: LEVELS[(i + j) % LEVELS.length]!, maxRetries: 2 });
+          const blind = async (tx: TransactionContext) => {
+            const [a, b] = [row(), row()];
+            for (const name of ["sales", "plain"])
+              await Promise.all([first(tx, name, a), second(tx, name, b)]);
+          };
+          await run(stores, blind, { isolation: LEVELS[i % LEVELS.length]!, maxRetries: 2 });
+        }
+        await compare(stores, async () => {});
+      }
+    }
+  },
+
+  "PT-4: a policy resolves the conflict of a row with a new index": async (stores) => {
+    await openSales(stores);
+    for (const isolation of ["repeatable-read", "read-committed"] as const) {
+      const row = { shop: 1, id: 1, note: isolation };
+      const writer = stores.first.begin({ isolation, onConflict: "replace" });
+      salesOf(writer).upsert(row);
+      const indexes = { [isolation]: { on: ["id"] } };
+      await run(stores, (tx) => tx.defineTable("sales", { key: ["shop", "id"], indexes }));
+      await stores.settle(writer.commit());
+      assert.deepEqual(await run(stores, (tx) => salesOf(tx).get([1, 1])), row);
+    }
+  },
+
+  "PT-4: a commit of other rows is no conflict for a writer of a row and then of a batch": async (stores) => {
+    await openSales(stores);
+    for (const [id, isolation] of LEVELS.entries()) {
+      const writer = stores.first.begin({ isolation });
+      salesOf(writer).upsert({ shop: 1, id: 10 + id, note: null });
+      await stores.settle(
+        Promise.resolve(writer.append("sales", Sale.toBatch([{ shop: 1, id: 20 + id, note: null }]))),
+      );
+      await run(stores, (tx) => tx.table("plain", PlainSale).delete([1, id]));
+      await stores.settle(writer.commit());
+    }
+    assert.equal(await run(stores, (tx) => salesOf(tx).count({ prefix: [1] })), 9);
+  },
+
+  "PT-2: a batch without rows is checked like any other": async (stores) => {
+    await openSales(stores);
+    const other = rowType({ shop: new Utf8(), id: new Int32() }, { key: "id" }).toBatch([]);
+    await compare(stores, async (tx, name) => tx.append(name, Sale.toBatch([])));
+    await assert.rejects(
+      run(stores, (tx) => tx.append("sales", other)),
+      { code: "KHONSU_SCHEMA_MISMATCH" },
+    );
+    await compare(stores, async (tx, name) => tx.write(name, Sale.toBatch([])));
   },
 
   "PT-8: scans, lists and descriptions show one table": async (stores) => {

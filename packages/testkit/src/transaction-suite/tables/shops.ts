@@ -2,6 +2,7 @@
 import { optional, type PartitionOptions, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { layoutOf, transferOf } from "@khonsu/core/tables";
+import { describeRows } from "../../values/read-models.ts";
 import { deleteAll, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
 
@@ -58,7 +59,7 @@ export async function layoutFaults(tx: TransactionContext, name: string): Promis
   const copies = new Set<string>();
   for (const [number, key] of layout.keys.entries()) {
     const rows = (await tx.read(key))!;
-    if (layout.isCopied) copies.add(rows.toArray().map(String).sort().join());
+    if (layout.isCopied) copies.add(describeRows(rows).sort().join());
     else if ([...layout.split(rows).keys()].some((each) => each !== number))
       faults.push(`partition ${number} has a row of another one`);
   }
