@@ -6,6 +6,7 @@ import { type IsolationLevel, isKhonsuError } from "@khonsu/core";
 import type { MicroOp, OperationStatus } from "../../history/index.ts";
 import { KEY_PREFIX } from "../../workloads/index.ts";
 import { executeStep, PLAIN_VALUES, type StepValues } from "../core/execute.ts";
+import { ensure } from "../failure.ts";
 import { executeRowStep } from "./row-steps.ts";
 import { type ClusterStep, isReading, type Manner } from "./workload.ts";
 
@@ -68,6 +69,7 @@ export async function executeOnCluster(
     });
   } catch (error) {
     if (!isKhonsuError(error)) throw error;
+    ensure(error.code !== "KHONSU_STORAGE_CORRUPT", "corrupt", () => error.message);
     return {
       outcome: UNKNOWN_OUTCOMES.includes(error.code) ? "unknown" : "fail",
       ops: unread(steps, isList),

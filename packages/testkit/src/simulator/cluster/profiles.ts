@@ -11,6 +11,8 @@ export interface Profile {
   readonly kind: "list" | "register" | "bank";
   /** Whether the registers are rows of tables. Default: each is a key. */
   readonly isInTables?: boolean;
+  /** Whether those tables have partitions, which change, and further clients keep shops in such tables. */
+  readonly hasPartitions?: boolean;
   /** Whether further clients change a large table and its indexes, which take a while to build. */
   readonly hasIndexes?: boolean;
   /** Whether the nodes run an app, whose functions further clients call. */
@@ -193,6 +195,20 @@ const ROWS: Profile = {
   manner: { ...PLAIN, slow: 0.2, pauseMs: 5, snapshot: 0.4, token: 0.5 },
   checkpointEntries: [10, 50, 1_000],
   restores: 0.05,
+};
+
+/** Those rows in partitioned and copied tables, which are converted while shards are split and merged. */
+const PARTITIONS: Profile = {
+  ...ROWS,
+  about: "serializable rows in partitions and copies, amid conversions, splits and crashes (PT-1 to PT-12)",
+  hasPartitions: true,
+  faults: { ...DELAYS, partition: 2, target: 6 },
+  targetFaults: { transfer: 1, shift: 3 },
+  transactions: [60, 120],
+  keys: [4, 12],
+  thinkMs: undefined,
+  faultsMs: [1500, 3000],
+  restores: 0.01,
 };
 
 const TABLE = {
@@ -488,6 +504,18 @@ const TABLE = {
     about: "read committed, read-modify-write transactions on rows, and no update is lost (TX-25, TX-39)",
     isolation: "read-committed",
     shapes: [[1, "skew"]],
+  },
+  partitions: PARTITIONS,
+  "partition-updates": {
+    ...PARTITIONS,
+    about: "read committed, read-modify-write transactions in partitions, and no update is lost (PT-10)",
+    isolation: "read-committed",
+    shapes: [[1, "skew"]],
+  },
+  "partition-snapshots": {
+    ...PARTITIONS,
+    about: "repeatable read in partitions, whose snapshots may advance past a conversion (PT-4, TX-61)",
+    isolation: "repeatable-read",
   },
   indexes: {
     ...ROWS,

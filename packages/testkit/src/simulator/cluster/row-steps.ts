@@ -9,7 +9,7 @@ import { KEY_PREFIX } from "../../workloads/index.ts";
 import { ensure } from "../failure.ts";
 
 /** Tables of several shards, so that transactions prepare different rows of one table at the same time. */
-const TABLES = ["t0", "t1", "t2"] as const;
+export const TABLES = ["t0", "t1", "t2"] as const;
 
 const COLUMNS = {
   id: new Int32(),
@@ -18,7 +18,7 @@ const COLUMNS = {
   text: optional(new Utf8()),
   bytes: new Binary(),
 };
-const Register = rowType(COLUMNS, { key: "id" });
+export const Register = rowType(COLUMNS, { key: "id" });
 type Row = RowOf<typeof COLUMNS>;
 
 /** The other columns follow from the value, so that a row with columns of different writes is noticed. */
@@ -57,7 +57,9 @@ export async function executeRowStep(tx: TransactionContext, op: MicroOp): Promi
     case "scan": {
       const found: [string, Observed][] = [];
       for (const table of TABLES) {
-        for (const row of await tx.table(table, Register).rows())
+        const registers = tx.table(table, Register);
+        // Each way to read all rows has a table.
+        for (const row of table === "t1" ? (await registers.page()).rows : await registers.rows())
           found.push([`${KEY_PREFIX}${row.id}`, valueIn(row)]);
       }
       return ["scan", op[1], found];

@@ -27,6 +27,7 @@ import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
 import { TestCluster } from "./test-cluster.ts";
 import { IndexClients } from "./values/index-clients.ts";
+import { PartitionClients } from "./values/partition-clients.ts";
 import { TableClients } from "./values/table-clients.ts";
 
 /** How long an operator takes to notice a fenced node and restart it, in milliseconds. */
@@ -117,6 +118,7 @@ class ClusterSimulation {
   readonly #clients: Clients;
   readonly #tables: TableClients;
   readonly #indexes: IndexClients | undefined;
+  readonly #partitions: PartitionClients | undefined;
   readonly #calls: CallClients | undefined;
   readonly #jobs: JobClients | undefined;
   readonly #injector: FaultInjector;
@@ -137,6 +139,8 @@ class ClusterSimulation {
       this.#indexes = new IndexClients(cluster, plan.setup.valueSeed);
       cluster.buildStepMs = this.#prng.split("builds").pick([1, 10, 50]);
     }
+    if (PROFILES[plan.setup.profile].hasPartitions)
+      this.#partitions = new PartitionClients(cluster, plan.setup.valueSeed);
     if (PROFILES[plan.setup.profile].hasCalls) this.#calls = new CallClients(cluster, plan.setup.valueSeed);
     if (PROFILES[plan.setup.profile].hasJobs) this.#jobs = new JobClients(cluster, plan.setup.valueSeed);
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
@@ -153,6 +157,7 @@ class ClusterSimulation {
     const { values } = this.#clients;
     if (setup.profile === "bank") await runtime.settle(openAccounts(this.#cluster.node(1).session(), values));
     if (this.#indexes !== undefined) await runtime.settle(this.#indexes.load());
+    if (this.#partitions !== undefined) await runtime.settle(this.#partitions.load());
     if (this.#calls !== undefined) await runtime.settle(this.#calls.load());
     if (this.#jobs !== undefined) await runtime.settle(this.#jobs.load());
     const { losesData, measuresRoom, targetFaults } = PROFILES[setup.profile];
@@ -164,6 +169,7 @@ class ClusterSimulation {
       this.#clients.run(parts.filter((part) => part.kind !== "fault" && part.kind !== "tables")),
       this.#tables.run(parts.filter((part) => part.kind === "tables")),
       this.#indexes?.run(setup.faultsUntilUs / 1_000),
+      this.#partitions?.run(setup.faultsUntilUs / 1_000),
       this.#calls?.run(setup.faultsUntilUs / 1_000),
       this.#jobs?.run(setup.faultsUntilUs / 1_000),
     ]);
@@ -240,6 +246,7 @@ class ClusterSimulation {
       ...counts,
       ...this.#tables.counts,
       ...this.#indexes?.counts,
+      ...this.#partitions?.counts,
       ...this.#calls?.counts,
       ...this.#jobs?.counts,
       ...migrations,
@@ -334,6 +341,7 @@ class ClusterSimulation {
     const through = this.#cluster.ids.find((id) => this.#cluster.isStaying(id)) ?? 1;
     await this.#tables.check(through);
     this.#indexes?.check();
+    await this.#partitions?.check();
     await this.#calls?.check();
     if (setup.profile === "bank") {
       const isRead = await this.#cluster.runtime.settle(
