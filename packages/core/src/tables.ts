@@ -63,7 +63,13 @@ export {
 } from "./row-codec/composite-key.ts";
 export type { BoundOf, IfUnknown } from "./row-codec/index-values.ts";
 export { ownRowType } from "./row-codec/own-row-type.ts";
-export { isSamePartitioning, PARTITIONS_DEFAULT, withCount } from "./row-codec/partitioning.ts";
+export {
+  checkPartitionColumns,
+  checkPartitionOptions,
+  isSamePartitioning,
+  PARTITIONS_DEFAULT,
+  withCount,
+} from "./row-codec/partitioning.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export { columnsOfCondition, NO_RULES } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
@@ -103,7 +109,13 @@ export {
   rangeRead,
 } from "./table/index-range.ts";
 export { hashOfPartitionValue, partitionOfHash } from "./table/partition-hash.ts";
-export { layoutOf, missingPartition, notForPartitions, PartitionLayout } from "./table/partition-layout.ts";
+export {
+  layoutOf,
+  missingPartition,
+  notForPartitions,
+  type PartitionFilter,
+  PartitionLayout,
+} from "./table/partition-layout.ts";
 export { finish, type Steps } from "./table/steps.ts";
 export { storedDefinition } from "./table/stored-names.ts";
 export {

@@ -6,6 +6,9 @@ import { type IngestTarget, ingest } from "./change/ingest.ts";
 import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
+import type { Plan } from "./query/plan.ts";
+import { expectPartition } from "./query/pruning.ts";
+import { SqlError } from "./sql-error.ts";
 import { SqlStatement } from "./statement.ts";
 import { inCallback, inOrder } from "./statement-order.ts";
 import { foreignKeysOf, listTables, primaryKeyOf, type SqlForeignKey } from "./tables/catalog.ts";
@@ -14,6 +17,7 @@ import { withCatalog } from "./tables/listing.ts";
 import { mapInSlices } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
 import { KEY_NAME, keyNameOf } from "./tables/rule-text.ts";
+import type { Snapshot } from "./tables/snapshot.ts";
 import { SqlTransaction } from "./transaction.ts";
 import type { SqlCall, Work } from "./work.ts";
 
@@ -83,7 +87,8 @@ export class SqlSession {
       running,
       this.#work,
       { ...call, keepsTimeUnits: this.#work.keepsTimeUnits },
-      (snapshot) => running.plans.get(snapshot, text, call.signal),
+      (snapshot) =>
+        running.plans.get(snapshot, text, call.signal, (plan) => expectWith(snapshot, plan, parameters)),
       (plan) => parameterRow(plan, parameters),
     );
     if (result !== undefined) return { rows: result };
@@ -138,4 +143,14 @@ export class SqlSession {
   }
 
   async close(): Promise<void> {}
+}
+
+/** `expectPartition` for a plan that may be outdated, and so may not fit the parameters. */
+function expectWith(snapshot: Snapshot, plan: Plan, parameters: Parameters | undefined): void {
+  if (plan.tables.every(({ metadata }) => metadata?.definition?.partitioning === undefined)) return;
+  try {
+    expectPartition(snapshot, plan, parameterRow(plan, parameters));
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+  }
 }

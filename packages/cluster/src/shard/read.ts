@@ -310,8 +310,13 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
   // Such a client asks for no definition. It then reads the key, and is told what it is.
   if (query === undefined && isMarker(key, visible.value.definition))
     return { key, version, since: visible.timestamp, found: undefined };
-  if (query !== undefined && read.changedSince !== undefined)
-    return { key, version, since: visible.timestamp, ...findChanges(shard, visible.value, version, read) };
+  if (query !== undefined && read.changedSince !== undefined) {
+    const { definition, keyColumn } = visible.value;
+    // PT-4: a marker must not pass for an empty table, nor a partition for one of another layout.
+    const layout = isTextWithPartitioning(definition) ? { definition, keyColumn } : undefined;
+    const changes = findChanges(shard, visible.value, version, read);
+    return { key, version, since: visible.timestamp, ...layout, ...changes };
+  }
   const cells = read.takesRecords === true ? findCells(visible.value, read) : undefined;
   const record = cells && RowList.encode(cells.schema, cells.rows, read.takesShortSchema);
   const { definition, keyColumn: own } = visible.value;

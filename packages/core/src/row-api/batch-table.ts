@@ -21,6 +21,7 @@ import {
 } from "../table/definition.ts";
 import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
+import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { Steps } from "../table/steps.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
@@ -46,6 +47,8 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
   /** Whether the table is in this thread, so a lookup needs no request. */
   readonly isLocal: boolean;
   isWritten(): boolean;
+  layout(): PartitionLayout | undefined;
+  partition(layout: PartitionLayout, number: number | undefined): string;
   /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
   keepsInferredKeys(): boolean;
   /** Waits for the operations that the program has not awaited. */
@@ -57,7 +60,12 @@ export interface BatchAccess extends Pick<TableAccess, "heap"> {
     keys: readonly KeyValue[],
     isLookup: boolean,
   ): MaybePromise<RecordBatch | undefined>;
-  select(keyColumn: string, query: IndexQuery, isLookup: boolean): MaybePromise<RecordBatch | undefined>;
+  select(
+    keyColumn: string,
+    query: IndexQuery,
+    isLookup: boolean,
+    within?: PartitionFilter,
+  ): MaybePromise<RecordBatch | undefined>;
   readAll(isLookup: boolean): MaybePromise<StoredValue | undefined>;
   verify(): MaybePromise<void>;
   changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
@@ -177,6 +185,20 @@ export class BatchTable {
     return this.#access.isWritten();
   }
 
+  /** As far as the transaction knows. A client may have an outdated one, or none yet (PT-4). */
+  get layout(): PartitionLayout | undefined {
+    return this.#access.layout();
+  }
+
+  /**
+   * The key of a partition that the transaction is about to use. A client asks that partition for `metadata`.
+   *
+   * @param number undefined for the nearest copy of a copied table
+   */
+  partition(layout: PartitionLayout, number: number | undefined): string {
+    return this.#access.partition(layout, number);
+  }
+
   /** It does not count as a read of the rows. */
   async metadata(): Promise<TableMetadata | undefined> {
     return this.#access.metadata();
@@ -243,6 +265,7 @@ export class BatchTable {
    * The rows of a declared table between two bounds, both inclusive.
    *
    * @param low one row with the first columns of the index; undefined for no bound
+   * @param within the caller needs only the rows of these partitions
    */
   async between(
     metadata: TableMetadata,
@@ -251,6 +274,7 @@ export class BatchTable {
     high: RecordBatch | undefined,
     limit: number,
     isLookup = false,
+    within?: PartitionFilter,
   ): Promise<RecordBatch> {
     const query = {
       index: index.name,
@@ -259,7 +283,8 @@ export class BatchTable {
       isReverse: false,
       limit,
     };
-    return (await this.#access.select(metadata.keyColumn!, query, isLookup)) ?? emptyBatchOf(metadata.schema);
+    const rows = await this.#access.select(metadata.keyColumn!, query, isLookup, within);
+    return rows ?? emptyBatchOf(metadata.schema);
   }
 
   /**

@@ -27,6 +27,7 @@ import { ownLayout, readRows, rulesOf, spreadTable } from "./embedded-partitions
 import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
+import type { TableAccess } from "./table-access.ts";
 import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
 import type { TableSource } from "./table-source.ts";
 
@@ -95,7 +96,7 @@ export function storedRowType(state: TransactionState, name: string): SomeRowTyp
 }
 
 export function embeddedBatches(state: TransactionState, scope: number, name: string): BatchAccess {
-  const open = (keyColumn: string) => {
+  const open = (keyColumn: string): TableAccess => {
     state.checkUsable(scope);
     const layout = ownLayout(state, name);
     if (layout !== undefined) return spreadTable(state, layout, keyColumn);
@@ -113,15 +114,20 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     isLocal: true,
     isWritten: () =>
       [name, ...(ownLayout(state, name)?.keys ?? [])].some((key) => state.entry(key) !== undefined),
+    layout: () => (state.host.hasDefinitions ? ownLayout(state, name) : undefined),
+    partition: (layout, number = 0) => layout.keys[number]!,
     keepsInferredKeys: () => true,
     metadata: () => readMetadata(state, name),
     noteHeadRead: () => {
       if (state.status === "open") noteDependency(state, name);
     },
     find,
-    select: (keyColumn, query, isLookup) => {
+    select: (keyColumn, query, isLookup, within) => {
       const reader = open(keyColumn);
-      return batchOfFound(reader, reader.select(reader.table.indexNumber(query.index), query, isLookup));
+      return batchOfFound(
+        reader,
+        reader.select(reader.table.indexNumber(query.index), query, isLookup, within),
+      );
     },
     readAll: (isLookup) => {
       const contents = readRows(state, scope, name, isLookup);

@@ -10,7 +10,7 @@ import { cellsOf, entryOf } from "../engine/table-reader.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import { assertKeyedBy, entryColumns, type TableDefinition } from "../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
-import type { PartitionLayout } from "../table/partition-layout.ts";
+import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
 import { comparePrefixes } from "../table/sort-value.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
 import { emptyTable } from "../values/client-rows.ts";
@@ -89,11 +89,12 @@ export class SpreadTable implements TableAccess {
   }
 
   /** PT-11: the rows are merged by their index entries, since JavaScript values have another order. */
-  select(index: number, query: IndexQuery, isLookup?: boolean): readonly CellRow[] {
-    const parts = this.#read(this.#numberOfRange(index, query), (open) => ({
+  select(index: number, query: IndexQuery, isLookup?: boolean, within?: PartitionFilter): readonly CellRow[] {
+    const selectIn = (open: TableAccess) => ({
       table: open.table,
       rows: open.select(index, query, isLookup),
-    }));
+    });
+    const parts = this.#read(this.#numberOfRange(index, query), selectIn, within);
     if (parts.length === 1) return parts[0]!.rows.map((found) => cellsOf(parts[0]!.table, found));
     const direction = query.isReverse ? -1 : 1;
     return parts
@@ -129,10 +130,11 @@ export class SpreadTable implements TableAccess {
   }
 
   /** @param number undefined for all partitions, or for one copy */
-  #read<T>(number: number | undefined, step: (open: TableAccess) => T): T[] {
+  #read<T>(number: number | undefined, step: (open: TableAccess) => T, within?: PartitionFilter): T[] {
     const { isCopied, keys } = this.layout;
     if (number !== undefined || isCopied) return [step(this.#open(this.#opener.keyOf(number)))];
-    return this.#opener.together(keys, (key) => step(this.#open(key)));
+    const wanted = within?.(this.layout)?.map((each) => this.#opener.keyOf(each)) ?? keys;
+    return this.#opener.together(wanted, (key) => step(this.#open(key)));
   }
 
   #open(key: string): TableAccess {

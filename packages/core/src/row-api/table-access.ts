@@ -5,6 +5,7 @@ import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
+import type { PartitionFilter } from "../table/partition-layout.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { HeapGuard } from "./heap-use.ts";
 
@@ -34,8 +35,11 @@ export interface TableAccess {
   find(key: KeyValue, isLookup?: boolean): Found | undefined;
   /** True if the row exists, or if only the commit can tell. This is no read. */
   mayHave(key: KeyValue): boolean;
-  /** @param index the number of the query's index */
-  select(index: number, query: IndexQuery, isLookup?: boolean): readonly Found[];
+  /**
+   * @param index the number of the query's index
+   * @param within for a partitioned table, the partitions whose rows the caller needs
+   */
+  select(index: number, query: IndexQuery, isLookup?: boolean, within?: PartitionFilter): readonly Found[];
   count(index: number, range: IndexRange): number;
   /** The id that `PendingRow.seenRowId` may have for a row that was found. */
   rowIdOf(found: Found | undefined): number;

@@ -36,7 +36,7 @@ export function isPartitionCount(count: unknown): count is number {
   return count >= 1 && count <= PARTITIONS_MAX && (count & (count - 1)) === 0;
 }
 
-/** @throws KhonsuError `KHONSU_INVALID_OPTION` */
+/** @throws KhonsuError `KHONSU_INVALID_OPTION` @internal */
 export function checkPartitionOptions(by: unknown, count: unknown): void {
   const isNames = Array.isArray(by) && by.every((name) => typeof name === "string");
   if (by !== undefined && (!isNames || new Set(by).size < by.length))
@@ -84,6 +84,7 @@ interface Index {
  * PT-5: a partition enforces its key and unique indexes alone, so each has to contain the partition columns.
  *
  * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_UNSUPPORTED_TYPE`
+ * @internal
  */
 export function checkPartitionColumns(
   { fields }: Schema,

@@ -13,6 +13,9 @@ import type { IndexRange } from "./index-range.ts";
 import { keyColumnIndex } from "./key-column.ts";
 import { hashOfPartitionValue, partitionOfHash } from "./partition-hash.ts";
 
+/** The numbers of the partitions that may have the wanted rows. Undefined: all of them. @internal */
+export type PartitionFilter = (layout: PartitionLayout) => readonly number[] | undefined;
+
 const layouts = new WeakMap<Partitioning, { last: PartitionLayout; byTable: Map<string, PartitionLayout> }>();
 
 /**

@@ -7,6 +7,7 @@ import { keysIn } from "../engine/batch-keys.ts";
 import { type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { isKhonsuError } from "../errors.ts";
 import type { WriteListener, WriteSet } from "../isolation/write-set.ts";
+import { tableOfKey } from "../partition-key.ts";
 import { isInferredKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import type { TransactionContext } from "./transaction-context.ts";
@@ -101,10 +102,12 @@ export class WriteWatch implements WriteListener {
   }
 
   noteUndone(key: string): void {
-    if (!this.#isWriting) this.#undone.add(key);
+    if (!this.#isWriting) this.#undone.add(tableOfKey(key));
   }
 
-  #changesOf(key: string): Changes {
+  /** A write of a partition counts as one of its table. */
+  #changesOf(stored: string): Changes {
+    const key = tableOfKey(stored);
     const changes = this.#changes.get(key) ?? { isWhole: false, rows: [], batches: [] };
     this.#changes.set(key, changes);
     return changes;

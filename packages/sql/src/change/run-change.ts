@@ -14,11 +14,13 @@ import { currentShape, currentValue, openInputs, valueOfRows } from "../query/in
 import { fetchByKey } from "../query/key-access.ts";
 import { type Plan, withAllColumns } from "../query/plan.ts";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
+import { expectPartition, partitionsOf } from "../query/pruning.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { KEY_COLUMN } from "../tables/combine-keys.ts";
 import { hasHiddenKey } from "../tables/hidden-key.ts";
 import { KEYS_PER_SLICE } from "../tables/many-keys.ts";
+import { selectPartitions } from "../tables/partitions.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
@@ -88,6 +90,7 @@ async function attempt(
   const { snapshot, signal } = context;
   const target = changeable(plan);
   const { table } = target;
+  expectPartition(snapshot, plan, parameters);
   const shape = planned(await currentShape(snapshot, table));
   const generated = new GeneratedValues(
     table.ref.key === undefined ? undefined : batchTableOf(snapshot.tx, table.ref.key),
@@ -95,10 +98,14 @@ async function attempt(
   );
   const run: RunOn = (value) => runDrawing(context, plan, target, value, parameters, generated);
   const readAll = async () => {
-    // This brings the engine's copy up to date, so that it need not be loaded again.
-    if (table.ref.key !== undefined)
-      (await context.cache.follow(snapshot, table.ref.key, table.columns, []))?.release();
-    return planned(await currentValue(snapshot, table));
+    const { key } = table.ref;
+    const within = partitionsOf(plan, table, parameters);
+    // This brings the engine's copies up to date, so that they need not be loaded again.
+    const follow = async (each: string) =>
+      (await context.cache.follow(snapshot, each, table.columns, []))?.release();
+    if (key !== undefined)
+      await Promise.all((selectPartitions(snapshot, key, within)?.keys ?? [key]).map(follow));
+    return planned(await currentValue(snapshot, table, within));
   };
   let rows: RecordBatch;
   let ownStart = table.columns.length;
@@ -136,7 +143,8 @@ async function attempt(
     rows = (some && (await runDirect(plan, shape, some, parameters, signal))) ?? (await run(value));
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
     if (signal?.aborted) throw aborted(signal);
-    if (rows.numRows > 0) await writeChanged(context, target, shape, value, some === undefined, rows);
+    const isWhole = some === undefined && value.isPruned !== true;
+    if (rows.numRows > 0) await writeChanged(context, target, shape, value, isWhole, rows);
   }
   if (target.returning === undefined) return { count: rows.numRows };
   const own = [...rows.schema.fields.keys()].slice(ownStart);
@@ -186,7 +194,7 @@ async function runOn(
 ): Promise<RecordBatch> {
   const { table } = target;
   const others = plan.tables.filter((each) => each !== plan.target!.table);
-  const inputs = planned(await openInputs(cache, snapshot, others, false));
+  const inputs = planned(await openInputs(cache, snapshot, others, { isQuery: false }));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
   const lease = await (value && cache.leaseOnce(value, table.columns, needed))?.catch((error: unknown) => {
     inputs.release();

@@ -2,7 +2,7 @@
 import { type PlannedTarget, pathOf, positionsOf, schemaFor } from "../query/planned-table.ts";
 import { definitionOf } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
-import type { Lease } from "../tables/table-cache.ts";
+import type { Lease } from "../tables/lease.ts";
 import { constraintsOf } from "../tables/table-shape.ts";
 import { tableAt } from "../text/clauses.ts";
 import { quotedName } from "../text/quote.ts";

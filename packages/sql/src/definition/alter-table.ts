@@ -15,6 +15,7 @@ import {
   takenName,
 } from "./edit-columns.ts";
 import { addConstraint, addIndex, dropConstraint, renameConstraint } from "./edit-constraints.ts";
+import { setPartitioning } from "./edit-partitioning.ts";
 import { type FoundTable, findNamedTable, keyFor, present } from "./find-table.ts";
 import { TableEdit } from "./table-edit.ts";
 import { writeEdit } from "./write-edit.ts";
@@ -46,6 +47,8 @@ export async function apply(edit: TableEdit, action: Action): Promise<void> {
     }
     case "addIndex":
       return addIndex(edit, action);
+    case "partition":
+      return setPartitioning(edit, action);
     case "dropColumn":
       if (action.ifExists && edit.findColumn(action.column) === undefined) return;
       return dropColumn(edit, edit.column(action.column), action.cascades);

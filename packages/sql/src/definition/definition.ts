@@ -75,10 +75,18 @@ export interface Dropping {
   readonly cascades: boolean;
 }
 
+export interface Partition {
+  readonly kind: "partition";
+  /** Empty for a copied table; undefined for an ordinary one. */
+  readonly by: readonly string[] | undefined;
+  readonly count?: number | undefined;
+}
+
 /** One of the changes that a statement makes to a table. */
 export type Action =
   | ({ readonly kind: "add"; readonly ifNotExists: boolean } & Elements)
   | AddIndex
+  | Partition
   | ({ readonly kind: "dropColumn"; readonly column: string } & Dropping)
   | ({ readonly kind: "dropConstraint"; readonly name: string } & Dropping)
   | { readonly kind: "renameConstraint"; readonly name: string; readonly to: string }
@@ -99,6 +107,7 @@ export interface CreateTable {
   readonly ifPresent: "fail" | "keep" | "replace";
   /** Undefined if there is a query. */
   readonly elements?: Elements | undefined;
+  readonly partition?: Partition | undefined;
   readonly query?: string | undefined;
   /** The names for the columns of the query. */
   readonly names?: readonly string[] | undefined;

@@ -50,7 +50,10 @@ export async function columnOf(
     needed.length === 0
       ? [NO_INPUTS, `range(${rows.numRows})`]
       : [
-          (await openInputs(context.cache, context.snapshot, [planned], false, valueOfRows(rows)))!,
+          (await openInputs(context.cache, context.snapshot, [planned], {
+            isQuery: false,
+            given: valueOfRows(rows),
+          }))!,
           pathOf(planned),
         ];
   const query = `SELECT CAST((${expression}) AS ${sqlTypeOf(field)}) FROM ${source}`;

@@ -92,6 +92,7 @@ async function createTable(context: ChangeContext, statement: CreateTable, query
     const edit = new TableEdit(context, key, undefined);
     edit.otherWrites.set(key, dropOld);
     await apply(edit, { kind: "add", ifNotExists: false, ...statement.elements });
+    if (statement.partition !== undefined) await apply(edit, statement.partition);
     await writeEdit(edit);
     return 0;
   }

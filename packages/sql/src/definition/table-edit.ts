@@ -46,6 +46,7 @@ export class TableEdit {
   /** A rule that is not one of the stored objects is new. */
   references: readonly Reference[];
   checks: readonly Check[];
+  partitioning: TableDefinition["partitioning"];
   /** Writes that come before those of the table, by names that keep each from being made twice. */
   readonly otherWrites: Map<string, () => unknown> = new Map();
   #rows: RecordBatch | undefined;
@@ -66,6 +67,7 @@ export class TableEdit {
     this.indexes = ownIndexes(definition).map((index) => ({ ...index, storedName: index.name }));
     this.references = references;
     this.checks = checks;
+    this.partitioning = definition?.partitioning;
   }
 
   /** That of the stored table. */

@@ -4,12 +4,13 @@
  */
 import type { AlterOptions, TableOptions } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { batchTableOf, NO_RULES, SQL_DEFAULT } from "@khonsu/core/tables";
+import { batchTableOf, isSamePartitioning, NO_RULES, SQL_DEFAULT } from "@khonsu/core/tables";
 import { batchFromColumns } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { HIDDEN_KEY, hasHiddenKey, hiddenKeyField, hiddenKeys } from "../tables/hidden-key.ts";
 import { KEY_NAME, keyNameOf } from "../tables/rule-text.ts";
+import { checkPartitioning } from "./edit-partitioning.ts";
 import { invalid, verify } from "./find-table.ts";
 import { type EditedColumn, ownIndexes, type TableEdit } from "./table-edit.ts";
 
@@ -17,6 +18,7 @@ export async function writeEdit(edit: TableEdit): Promise<void> {
   const { key, definition, context } = edit;
   const { tx, write, written } = context.snapshot;
   if (edit.columns.length === 0) throw invalid("The only column cannot be dropped");
+  checkPartitioning(edit);
   const keyColumns = keyColumnsOf(edit);
   const rows = needsRewrite(edit, keyColumns) ? await rewrittenRows(edit, keyColumns) : undefined;
   const steps = [...edit.otherWrites.values()];
@@ -28,6 +30,13 @@ export async function writeEdit(edit: TableEdit): Promise<void> {
     );
   const additions = keyColumns && additionsOf(edit, keyColumns, rows !== undefined);
   if (additions !== undefined) steps.push(() => tx.defineTable(key, additions));
+  if (!isSamePartitioning(definition?.partitioning, edit.partitioning)) {
+    const { by = null, count } = edit.partitioning ?? {};
+    // The other changes may not fit the former partition columns.
+    if (steps.length > 0 && definition?.partitioning !== undefined)
+      steps.unshift(() => tx.alterTable(key, { partitionBy: null }));
+    steps.push(() => tx.alterTable(key, { partitionBy: by, partitions: count }));
+  }
   const isKeyNew = keyColumns?.join("\0") !== definition?.key.join("\0");
   const hasNewUnique = edit.indexes.some(({ unique, storedName }) => unique && storedName === undefined);
   if (

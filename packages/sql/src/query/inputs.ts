@@ -1,12 +1,15 @@
 /** Loads the rows that a statement reads into the engine, under the names that the statement uses. */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import type { PartitionFilter } from "@khonsu/core/tables";
 import { standIn } from "../engine/column-not-loaded.ts";
 import type { Patch } from "../engine/protocol.ts";
 import { columnsOf, sameColumns } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
+import type { Lease } from "../tables/lease.ts";
+import { leasePartitions } from "../tables/partition-leases.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
-import type { Lease, TableCache } from "../tables/table-cache.ts";
+import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
 import { readValue, type TableValue } from "../tables/table-value.ts";
 import { quotedName } from "../text/quote.ts";
@@ -33,8 +36,12 @@ export async function currentShape(snapshot: Snapshot, table: PlannedTable): Pro
 }
 
 /** The rows of a planned table; undefined if its columns are no longer those of the plan. */
-export async function currentValue(snapshot: Snapshot, table: PlannedTable): Promise<TableValue | undefined> {
-  const value = await readValue(snapshot, table.ref);
+export async function currentValue(
+  snapshot: Snapshot,
+  table: PlannedTable,
+  within?: PartitionFilter,
+): Promise<TableValue | undefined> {
+  const value = await readValue(snapshot, table.ref, within);
   return value !== undefined && sameColumns(columnsOf(value.schema), table.columns) ? value : undefined;
 }
 
@@ -43,18 +50,23 @@ export function valueOfRows(rows: RecordBatch): TableValue {
   return { schema: rows.schema, batches: [rows], identity: undefined };
 }
 
+interface InputOptions {
+  readonly isQuery: boolean;
+  readonly within?: (table: PlannedTable) => PartitionFilter;
+  /** Rows already found by key or index, which replace the statement's only table. */
+  readonly given?: TableValue | undefined;
+}
+
 /**
  * Loads the tables into the engine, and returns the SQL that exposes them as views.
  *
- * @param given rows already found by key or index, which replace the statement's only table
  * @returns undefined if a table has changed its columns since the statement was planned
  */
 export async function openInputs(
   cache: TableCache,
   snapshot: Snapshot,
   tables: readonly PlannedTable[],
-  isQuery: boolean,
-  given?: TableValue,
+  { isQuery, within, given }: InputOptions,
 ): Promise<Inputs | undefined> {
   const leases: Lease[] = [];
   const release = () => {
@@ -66,7 +78,7 @@ export async function openInputs(
       const { columns, needed } = table;
       const lease = given
         ? await cache.leaseOnce(given, columns, needed)
-        : await leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables));
+        : await leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables), within?.(table));
       if (lease === undefined) {
         release();
         return undefined;
@@ -94,12 +106,16 @@ async function leaseAll(
   snapshot: Snapshot,
   table: PlannedTable,
   isQuery: boolean,
+  within: PartitionFilter | undefined,
 ): Promise<Lease | undefined> {
   const { ref, columns, needed } = table;
   const followed =
-    ref.key === undefined ? undefined : await cache.follow(snapshot, ref.key, columns, needed, isQuery);
+    ref.key === undefined
+      ? undefined
+      : await (leasePartitions(cache, snapshot, ref.key, table, isQuery, within) ??
+          cache.follow(snapshot, ref.key, columns, needed, isQuery));
   if (followed !== undefined) return followed;
-  const value = await currentValue(snapshot, table);
+  const value = await currentValue(snapshot, table, within);
   return value && cache.lease(value, columns, needed);
 }
 

@@ -11,6 +11,8 @@ import type { SqlCall, Work } from "../work.ts";
 import { currentShape, type Inputs, openInputs, valueOfRows } from "./inputs.ts";
 import { fetchByKey } from "./key-access.ts";
 import { type Plan, planStatement, withAllColumns } from "./plan.ts";
+import type { PlannedTable } from "./planned-table.ts";
+import { expectPartition, partitionsOf } from "./pruning.ts";
 import { type QueryResult, resultOf, runQuery } from "./run-query.ts";
 import { type StoredUnits, storedUnits } from "./time-units.ts";
 
@@ -104,11 +106,18 @@ async function openQueryInputs(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<Inputs | DirectResult | undefined> {
-  if (plan.conditions.length === 0) return openInputs(cache, snapshot, plan.tables, true);
+  expectPartition(snapshot, plan, parameters);
+  const within = (table: PlannedTable) => partitionsOf(plan, table, parameters);
+  if (plan.conditions.length === 0)
+    return openInputs(cache, snapshot, plan.tables, { isQuery: true, within });
   const shape = await currentShape(snapshot, plan.tables[0]!);
   if (shape === undefined) return undefined;
   const found = await fetchByKey(snapshot, plan, shape, parameters);
   const direct = found && (await runDirect(plan, shape, found, parameters));
   if (direct !== undefined) return { direct, release: () => {} };
-  return openInputs(cache, snapshot, plan.tables, true, found && valueOfRows(found));
+  return openInputs(cache, snapshot, plan.tables, {
+    isQuery: true,
+    within,
+    given: found && valueOfRows(found),
+  });
 }

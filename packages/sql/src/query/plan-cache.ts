@@ -24,8 +24,16 @@ export class PlanCache {
     this.#engine = engine;
   }
 
-  /** @throws as `planStatement` */
-  async get(snapshot: Snapshot, text: string, signal: AbortSignal | undefined): Promise<Plan> {
+  /**
+   * @param onKnown is called before a cached plan is compared with the tables
+   * @throws as `planStatement`
+   */
+  async get(
+    snapshot: Snapshot,
+    text: string,
+    signal: AbortSignal | undefined,
+    onKnown?: (plan: Plan) => void,
+  ): Promise<Plan> {
     // `withoutLiterals` marks literals with NUL, so a text with NUL could match another statement's entry.
     const isShort = text.length <= TEXT_MAX && !text.includes("\0");
     const tokens = isShort && !this.#plans.has(text) ? tokensOf(text) : undefined;
@@ -36,6 +44,7 @@ export class PlanCache {
       : isShort
         ? this.#plans.get(text)
         : undefined;
+    if (known !== undefined) onKnown?.(known);
     const isValid = known !== undefined && (await holdsFor(snapshot, known));
     const plan = isValid ? known : await planStatement(this.#engine, snapshot, text, signal);
     const name = plan.direct === undefined ? text : (form ?? text);

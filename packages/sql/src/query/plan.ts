@@ -26,6 +26,7 @@ import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
 import { checkedOutline } from "./check-meaning.ts";
 import { findDurations } from "./find-durations.ts";
+import { joinFilters } from "./join-filters.ts";
 import {
   isSame,
   nameIn,
@@ -118,7 +119,10 @@ export async function planStatement(
       // TRY would turn the failure of a column that is not loaded into null (SQ-1).
       const mayHideFailure = hasQueryFunction(tokens) || tokens.some(({ text }) => /^try$/i.test(text));
       const isReadAgain = target !== undefined && scansAgain(target, scans ?? []);
-      const tables = found.map((table) =>
+      const conditions = found.length === 1 && !isReadAgain ? conditionsOf(text, tokens) : [];
+      const joined = found.length > 1 ? joinFilters(text, tokens, found) : undefined;
+      const filtered = found.map((table) => ({ ...table, filters: joined ? joined.get(table) : conditions }));
+      const tables = filtered.map((table) =>
         target !== undefined && isSame(table, nameIn(target.parts))
           ? isReadAgain
             ? whole(table)
@@ -146,7 +150,7 @@ export async function planStatement(
         untyped,
         stored: target === undefined || target.kind === "delete" ? [] : storedParameters(tokens),
         tables,
-        conditions: tables.length === 1 && !isReadAgain ? conditionsOf(text, tokens) : [],
+        conditions,
         direct: tables.length === 1 ? parseDirect(text, tokens, tables[0]!.columns) : undefined,
         target: own && { ...own, form },
       };
@@ -190,8 +194,10 @@ async function addNamedTables(snapshot: Snapshot, tokens: readonly Token[], foun
 export function withLiterals(plan: Plan, text: string, tokens: readonly Token[]): Plan | undefined {
   const direct = parseDirect(text, tokens, plan.tables[0]!.columns);
   if (direct === undefined) return undefined;
-  const target = plan.target && { ...changeTarget(text, tokens)!, table: plan.target.table };
-  return { ...plan, text, direct, target, conditions: conditionsOf(text, tokens) };
+  const conditions = conditionsOf(text, tokens);
+  const table = { ...plan.tables[0]!, filters: conditions };
+  const target = plan.target && { ...changeTarget(text, tokens)!, table };
+  return { ...plan, text, direct, tables: [table], target, conditions };
 }
 
 function withOwnCatalog(text: string, tokens: readonly Token[]): string {

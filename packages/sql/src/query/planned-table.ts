@@ -3,6 +3,7 @@ import type { Column } from "../tables/columns.ts";
 import { MAIN, type TableName, type TableRef } from "../tables/names.ts";
 import type { TableShape } from "../tables/table-shape.ts";
 import type { ChangeTarget } from "../text/change-target.ts";
+import type { Condition } from "../text/conditions.ts";
 import { quotedName } from "../text/quote.ts";
 
 /** A table as a statement names it. */
@@ -14,6 +15,8 @@ export interface PlannedTable extends TableName, TableShape {
   readonly isRead: boolean;
   /** The positions of columns that the statement gets as the engine's copy holds them. */
   readonly raw?: readonly number[] | undefined;
+  /** Rows that fail one of these have no effect on the statement, so their partitions need not be read. */
+  readonly filters?: readonly Condition[] | undefined;
 }
 
 export type PlannedTarget = ChangeTarget & {

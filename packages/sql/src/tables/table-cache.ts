@@ -10,6 +10,7 @@ import type { Engine } from "../engine/engine.ts";
 import { INLINE_TABLE, type Patch } from "../engine/protocol.ts";
 import { type Column, columnsOf, sameColumns } from "./columns.ts";
 import { engineColumns, PIECE_BYTES, selected } from "./engine-rows.ts";
+import { type Lease, unionOf } from "./lease.ts";
 import { changesAfter, type RecentChange, undoing, withChange } from "./recent-changes.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { TableCopy } from "./table-copy.ts";
@@ -42,20 +43,6 @@ interface Found {
   readonly entry?: Entry;
   /** That of the entry, which may be later than the transaction's. */
   readonly version: number;
-}
-
-/** A table that does not change until it is released. */
-export interface Lease {
-  /** The table expression for FROM. */
-  readonly source: string;
-  /** An expression for the position of a row. */
-  readonly position: string;
-  readonly columns: ReadonlySet<number>;
-  /** Rows to send with the statement, and the SQL that creates their table. */
-  readonly inline?: { readonly setup: string; readonly rows: Uint8Array } | undefined;
-  /** Changes of the table that the statement has to make first. Only `columns` get their new values. */
-  readonly patches?: readonly Patch[] | undefined;
-  release(): void;
 }
 
 export class TableCache {
@@ -172,15 +159,17 @@ export class TableCache {
 
   /** @param wanted the positions of the columns that the statement needs */
   async lease(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
-    return this.#leaseOf(await this.#load(value, columns, wanted));
+    const { parts } = value;
+    if (parts === undefined) return this.#leaseOf(await this.#load(value, columns, wanted));
+    const leases = parts.map((part) => this.lease(part, columns, wanted));
+    return (await unionOf(leases, wanted, parts.map(rowCountOf)))!;
   }
 
   /** The caller must release the entry. */
   async #load(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Entry> {
     const { identity, of, batches } = value;
     const known = identity === undefined ? undefined : this.#entries.get(identity);
-    const rows = batches.reduce((sum, batch) => sum + batch.numRows, 0);
-    const entry = this.#use(known ?? this.#add(new TableCopy(this.#engine, rows), identity, of));
+    const entry = this.#use(known ?? this.#add(new TableCopy(this.#engine, rowCountOf(value)), identity, of));
     const before = entry.ready;
     const loaded = before.then(() => entry.copy.load(batches, columns, wanted));
     // A copy stays valid if further columns cannot be loaded.
@@ -200,7 +189,7 @@ export class TableCache {
   /** As `lease`, for the only table of a statement whose rows are not cached. */
   async leaseOnce(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
     const [batch, other] = value.batches;
-    const isOne = value.identity === undefined && wanted.length > 0 && other === undefined;
+    const isOne = (value.identity ?? value.parts) === undefined && wanted.length > 0 && other === undefined;
     if (!isOne || batch!.data.byteLength > INLINE_BYTES_MAX) return this.lease(value, columns, wanted);
     const setup = `CREATE TABLE "${INLINE_TABLE}" (${engineColumns(columns, wanted)});`;
     const inline = { setup, rows: batchBytes(selected(batch!, columns, wanted)) };
@@ -323,6 +312,10 @@ export class TableCache {
       entry.copy.drop();
     }
   }
+}
+
+function rowCountOf({ batches }: TableValue): number {
+  return batches.reduce((sum, batch) => sum + batch.numRows, 0);
 }
 
 /** Resolves once the condition holds after a release of the entry, or after a limited time. */

@@ -1,14 +1,16 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 
-import type { CommitTimestamp, MaybePromise } from "@khonsu/core";
+import { type CommitTimestamp, isKhonsuError, type MaybePromise } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { batchTableOf } from "@khonsu/core/tables";
+import { batchTableOf, type PartitionFilter } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
+import { columnsOf, sameColumns } from "./columns.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
 import { readCatalog } from "./information-schema.ts";
 import { withCatalog } from "./listing.ts";
 import { mapInSlices } from "./many-keys.ts";
 import type { TableRef } from "./names.ts";
+import { haveLayout, type SelectedPartitions, selectPartitions } from "./partitions.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 export interface TableValue {
@@ -20,19 +22,46 @@ export interface TableValue {
   readonly of?: { readonly key: string; readonly version: number } | undefined;
   /** Set for a prefix: the same rows by key, as they are stored. */
   readonly keys?: readonly KeyRows[] | undefined;
+  /** Set for a partitioned table: the same rows by partition. The engine caches each of them. */
+  readonly parts?: readonly TableValue[] | undefined;
+  /** Whether it lacks some partitions of its table. */
+  readonly isPruned?: boolean | undefined;
 }
 
 export function identityOf(key: string, version: number): string {
   return JSON.stringify([key, version]);
 }
 
-export async function readValue(snapshot: Snapshot, ref: TableRef): Promise<TableValue | undefined> {
+/** @param within the result may have the rows of other partitions too */
+export async function readValue(
+  snapshot: Snapshot,
+  ref: TableRef,
+  within?: PartitionFilter,
+): Promise<TableValue | undefined> {
   snapshot.reads?.push(ref);
   if (ref.isList) {
     const rows = await withCatalog(snapshot, (tx) => readCatalog(tx, ref.view));
     return { schema: rows.schema, batches: [rows], identity: undefined };
   }
-  return ref.prefix === undefined ? readKey(snapshot, ref.key) : readPrefix(snapshot, ref.prefix);
+  if (ref.prefix !== undefined) return readPrefix(snapshot, ref.prefix);
+  const selected = selectPartitions(snapshot, ref.key, within);
+  return (selected && (await readPartitions(snapshot, selected))) ?? readKey(snapshot, ref.key);
+}
+
+/** Undefined if the layout is outdated. A read of the table by its name then finds the current one. */
+async function readPartitions(
+  snapshot: Snapshot,
+  selected: SelectedPartitions,
+): Promise<TableValue | undefined> {
+  const { keys, layout } = selected;
+  const parts = await Promise.all(keys.map((key) => readKey(snapshot, key)));
+  if (!parts.every((part) => part !== undefined) || !(await haveLayout(snapshot, selected))) return undefined;
+  const { schema } = parts[0]!;
+  const columns = columnsOf(schema);
+  // Under read committed the columns may change between two partitions.
+  if (!parts.every((part) => sameColumns(columnsOf(part.schema), columns))) return undefined;
+  const isPruned = !layout.isCopied && keys.length < layout.keys.length;
+  return { schema, batches: parts.flatMap(({ batches }) => batches), identity: undefined, parts, isPruned };
 }
 
 /**
@@ -44,10 +73,20 @@ async function versioned<T>(
   key: string,
   read: () => MaybePromise<T>,
 ): Promise<readonly [value: T, version: CommitTimestamp | undefined]> {
-  if (written.has(key) || batchTableOf(tx, key)?.isWritten) return [await read(), undefined];
-  const version = await tx.version(key);
+  const table = batchTableOf(tx, key);
+  if (written.has(key) || table?.isWritten || table?.layout) return [await read(), undefined];
+  const versionNow = async () => {
+    try {
+      return await tx.version(key);
+    } catch (error) {
+      // The table has turned out to be partitioned, and so has no version (PT-9).
+      if (isKhonsuError(error, "KHONSU_INVALID_OPTION") && table?.layout) return undefined;
+      throw error;
+    }
+  };
+  const version = await versionNow();
   const value = await read();
-  return version === (await tx.version(key)) ? [value, version] : [await read(), undefined];
+  return version === (await versionNow()) ? [value, version] : [await read(), undefined];
 }
 
 async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | undefined> {

@@ -16,42 +16,56 @@ export interface Condition {
 const AFTER_WHERE = ["group", "order", "limit", "offset", "having", "window", "qualify", "returning"];
 /** Words that read a table again, or that depend on the rows before the condition. */
 const NOT_PLAIN = [
-  ..."with join union intersect except table sample summarize describe show".split(" "),
+  ..."with union intersect except table sample summarize describe show".split(" "),
   ..."pivot pivot_wider unpivot pivot_longer".split(" "),
 ];
 
 export function conditionsOf(text: string, all: readonly Token[]): readonly Condition[] {
   const tokens = withoutEnd(all);
-  const count = (word: string) => tokens.filter((token) => isWord(token, word)).length;
+  if (!isPlain(tokens) || tokens.some((token) => isWord(token, "join"))) return [];
   const isUpdate = isWord(tokens[0], "update");
-  const isPlain =
+  const table = tableAt(tokens, isUpdate ? 1 : tokens.findIndex((token) => isWord(token, "from")) + 1);
+  if (!isWord(tokens[table.next], isUpdate ? "set" : "where")) return [];
+  const reader = new ConditionReader(text, tokens, table.alias ?? table.parts.at(-1)!);
+  return whereTerms(tokens).flatMap((term) => reader.read(term));
+}
+
+/** Whether only one FROM, or the target of UPDATE, names the tables of the statement. */
+export function isPlain(tokens: readonly Token[]): boolean {
+  const count = (word: string) => tokens.filter((token) => isWord(token, word)).length;
+  return (
     isWord(tokens[0], "select", "from", "update", "delete") &&
     count("select") === (isWord(tokens[0], "select") ? 1 : 0) &&
-    count("from") === (isUpdate ? 0 : 1) &&
-    !tokens.some((token) => isWord(token, ...NOT_PLAIN));
-  if (!isPlain) return [];
+    count("from") === (isWord(tokens[0], "update") ? 0 : 1) &&
+    !tokens.some((token) => isWord(token, ...NOT_PLAIN))
+  );
+}
+
+/** The parts of the WHERE clause that must all hold. */
+export function whereTerms(tokens: readonly Token[]): readonly (readonly Token[])[] {
   const top = outermost(tokens);
   const where = top.findIndex((token) => isWord(token, "where"));
-  const table = tableAt(tokens, isUpdate ? 1 : tokens.findIndex((token) => isWord(token, "from")) + 1);
-  if (where < 0 || !isWord(tokens[table.next], isUpdate ? "set" : "where")) return [];
-  const end = top.findIndex((token, i) => i > where && isWord(token, ...AFTER_WHERE));
   // Some of the words that end the clause can also be names, so OR counts anywhere after WHERE.
-  if (top.slice(where).some((token) => isWord(token, "or", "case", "lambda"))) return [];
-  const reader = new ConditionReader(text, tokens, table.alias ?? table.parts.at(-1)!);
-  const conditions: Condition[] = [];
-  let start = tokens.indexOf(top[where]!) + 1;
+  if (where < 0 || top.slice(where).some(isAlternative)) return [];
+  const end = top.find((token, i) => i > where && isWord(token, ...AFTER_WHERE));
+  return termsOf(tokens.slice(tokens.indexOf(top[where]!) + 1, end && tokens.indexOf(end)));
+}
+
+/** Whether an AND beside this token may bind less than the whole condition. */
+export function isAlternative(token: Token): boolean {
+  return isWord(token, "or", "case", "lambda");
+}
+
+/** The parts between the ANDs of a condition that has no alternative. */
+export function termsOf(condition: readonly Token[]): readonly (readonly Token[])[] {
+  const separators = new Set<Token>();
   let isBetween = false;
-  for (const token of [...top.slice(where + 1, end < 0 ? undefined : end), undefined]) {
+  for (const token of outermost(condition)) {
     if (isWord(token, "between")) isBetween = true;
     else if (isBetween && isWord(token, "and")) isBetween = false;
-    else if (token === undefined || isWord(token, "and")) {
-      const last = token ?? top[end];
-      const stop = last === undefined ? tokens.length : tokens.indexOf(last, start);
-      conditions.push(...reader.read(tokens.slice(start, stop)));
-      start = stop + 1;
-    }
+    else if (isWord(token, "and")) separators.add(token);
   }
-  return conditions;
+  return split(condition, (token) => separators.has(token));
 }
 
 const KINDS: Readonly<Record<string, Condition["kind"]>> = {
@@ -63,7 +77,7 @@ const KINDS: Readonly<Record<string, Condition["kind"]>> = {
   "<=": "to",
 };
 
-class ConditionReader {
+export class ConditionReader {
   readonly #table: string;
   readonly #constants: ConstantReader;
 

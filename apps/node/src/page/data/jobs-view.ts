@@ -25,15 +25,13 @@ export async function jobsView(tx: TransactionContext, prefix: string, now: numb
     rows <= 1 ? [] : { route: routeOfJobTable(key)!, table: key },
   );
   const jobs = await Promise.all(
-    routes
-      .slice(0, ROUTES_MAX)
-      .map(async (each) =>
-        (await summarizeJobs(tx, each.route, now)).map((summary) => ({
-          ...each,
-          route: describeRoute(each.route),
-          ...summary,
-        })),
-      ),
+    routes.slice(0, ROUTES_MAX).map(async (each) =>
+      (await summarizeJobs(tx, each.route, now)).map((summary) => ({
+        ...each,
+        route: describeRoute(each.route),
+        ...summary,
+      })),
+    ),
   );
   return { now, jobs: jobs.flat(), omitted: routes.length - jobs.length };
 }

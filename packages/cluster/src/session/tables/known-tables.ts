@@ -20,6 +20,8 @@ export class KnownTables {
   readonly rules = new Map<string, TableRules>();
   /** No entry is removed, so a table without one has not been partitioned in any transaction's view. */
   readonly layouts = new Map<string, KnownLayout>();
+  /** The shard that responded when any partition would do. It is asked first the next time. */
+  respondingShard = 0;
 
   /** @param key of a table or of a partition */
   note(key: string, definition: TableDefinition | undefined): void {

@@ -4,6 +4,7 @@ import {
   type BatchAccess,
   batchOfProjected,
   definitionOf,
+  SpreadTable,
   type TableVersion,
   writeRows,
   writtenDifference,
@@ -13,9 +14,10 @@ import { rowPolicy } from "@khonsu/core/transactions";
 import { concatWidening, type KeyValue, type Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { spreadTable } from "../partitions/open-partition.ts";
+import { describingKey, metadataOfTable } from "../partitions/table-metadata.ts";
 import { rowOfTable, valueOfTable } from "../partitions/table-values.ts";
 import { mergeOf } from "../write-intent.ts";
-import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
+import { certainOwnMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
 
@@ -23,7 +25,7 @@ import { TableOperation } from "./table-operation.ts";
 export function shardBatches(state: ClusterState, scope: number, key: string): BatchAccess {
   const { operations } = state;
   const policy = rowPolicy(state.policy, undefined);
-  const schemaOf = () => certainOwnMetadata(state, key)!.schema;
+  const schemaOf = () => certainOwnMetadata(state, describingKey(state, key))!.schema;
   const keysOf = () => [key, ...(state.layoutOf(key)?.keys ?? [])];
   const find: BatchAccess["find"] = async (keyColumn, keys, isLookup) => {
     const reads = keys.map((row) =>
@@ -42,23 +44,29 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     isLocal: false,
     heap: state.host,
     isWritten: () => keysOf().some((each) => state.writes.get(each) !== undefined),
+    layout: () => state.layoutOf(key),
+    partition: (layout, number) => state.layouts.partition(layout, number),
     keepsInferredKeys: () => state.supportsTables(key),
     metadata: () =>
       operations.modify(
-        async () => ownMetadata(state, key),
+        async () => metadataOfTable(state, key),
         (metadata) => metadata,
       ),
     noteHeadRead: () => {
-      if (state.status === "open") state.tables.noteDefinitionRead(key);
+      if (state.status === "open") state.tables.noteDefinitionRead(describingKey(state, key));
     },
     find,
-    select: (keyColumn, query, isLookup) =>
+    select: (keyColumn, query, isLookup, within) =>
       new TableOperation(state).finish((operation) => {
         const layout = state.layoutOf(key);
         const open = layout
           ? spreadTable(operation, layout, { keyColumn })
           : new ShardTable(operation, key, keyColumn, schemaOf());
-        const rows = open.select(open.table.indexNumber(query.index), query, isLookup);
+        const index = open.table.indexNumber(query.index);
+        const rows =
+          open instanceof SpreadTable
+            ? open.select(index, query, isLookup, within)
+            : open.select(index, query, isLookup);
         return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
       }),
     readAll: (isLookup) => operations.read(() => valueOfTable(state, key, isLookup)),

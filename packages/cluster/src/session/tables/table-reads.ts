@@ -287,16 +287,19 @@ export class TableReads {
   ): Promise<(TableVersion & { readonly positions: readonly number[] | undefined }) | undefined> {
     if (!(await this.keepsDefinitions(key))) return undefined;
     const query = WHOLE_TABLE_QUERY;
-    const { found, positions, version } = await this.#state.fetchRows({
+    const response = await this.#state.fetchRows({
       key,
       keyColumn: keys.length === 0 ? "" : this.seen(key)!.keyColumn!,
       rows: keys,
       query,
       changedSince: since ?? 0,
     });
+    const { definition, found, positions, version } = response;
     if (found === undefined) return undefined;
     this.#state.reads.rows.addQuery(key, "", query);
     const rows = toBatch(decodeRows(found));
+    // Only a marker or a partition sends its definition.
+    if (definition !== undefined) this.note(response, rows.schema);
     const [updated, deleted, ofKeys] = JSON.parse(positions ?? "[]") as (readonly number[] | null)[];
     const committed = async () => {
       const seen = await this.#state.committed(key, true);

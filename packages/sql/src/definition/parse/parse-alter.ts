@@ -9,6 +9,7 @@ import {
   parseType,
   startsConstraint,
 } from "./parse-elements.ts";
+import { ALL_AT_ONCE, parsePartition } from "./parse-partition.ts";
 import { engineExpression, engineType } from "./postgres-types.ts";
 import type { TokenReader } from "./token-reader.ts";
 
@@ -43,6 +44,10 @@ export function parseDropping<T>(reader: TokenReader, name: () => T): Dropping &
 
 /** @returns undefined for an action that has no effect here */
 function parseAction(reader: TokenReader): Action | undefined {
+  if (reader.sees("partition by")) return parsePartition(reader);
+  if (reader.take("remove partitioning")) return { kind: "partition", by: undefined };
+  if (reader.sees("attach partition", "detach partition", "coalesce partition", "add partition partitions"))
+    throw reader.refused(`ALTER TABLE … ${restOf(reader)}`, ALL_AT_ONCE);
   if (reader.take("add")) {
     const ifNotExists = !startsConstraint(reader) && reader.take("column if not exists", "if not exists");
     reader.take("column");

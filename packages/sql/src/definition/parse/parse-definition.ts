@@ -10,6 +10,7 @@ import type { CreateTable, Definition } from "../definition.ts";
 import { hasNoEffect } from "./no-effect.ts";
 import { parseAlterTable, parseDropping, parseOwnTable } from "./parse-alter.ts";
 import { parseColumnList, parseDistinctNulls, parseElement } from "./parse-elements.ts";
+import { ALL_AT_ONCE, parsePartition } from "./parse-partition.ts";
 import { parseSequenceStatement } from "./parse-sequence.ts";
 import { TokenReader } from "./token-reader.ts";
 
@@ -105,8 +106,14 @@ function parseStatement(reader: TokenReader): Definition {
 
 function parseCreateTable(reader: TokenReader, ifPresent: CreateTable["ifPresent"]): CreateTable {
   const table = reader.path();
+  if (reader.sees("partition of")) throw reader.refused("PARTITION OF", ALL_AT_ONCE);
   if (outermost(reader.tokens.slice(reader.at)).some((token) => isWord(token, "as"))) {
     const names = reader.sees("(") ? parseColumnList(reader, "A definition with AS SELECT") : undefined;
+    if (reader.sees("partition by"))
+      throw reader.refused(
+        "PARTITION BY with AS SELECT",
+        "Create the table with a primary key, and use INSERT … SELECT.",
+      );
     if (!reader.take("as") || reader.isAtEnd) throw reader.expected("AS and a query");
     const { start } = reader.peek()!;
     reader.at = reader.tokens.length;
@@ -119,10 +126,16 @@ function parseCreateTable(reader: TokenReader, ifPresent: CreateTable["ifPresent
   const columns = all.flatMap((each) => each.columns);
   if (columns.length === 0) throw reader.expected("a column");
   reader.expect(")");
-  if (reader.sees("inherits", "partition by"))
-    throw reader.refused("A partitioned or inheriting table", "Use one table, or keys with one prefix.");
+  if (reader.sees("inherits"))
+    throw reader.refused("An inheriting table", "Use one table, or keys with one prefix.");
   const constraints = all.flatMap((each) => each.constraints);
-  return { kind: "create", table, ifPresent, elements: { columns, constraints } };
+  return {
+    kind: "create",
+    table,
+    ifPresent,
+    elements: { columns, constraints },
+    partition: parsePartition(reader),
+  };
 }
 
 function parseCreateIndex(reader: TokenReader, unique: boolean): Definition {
