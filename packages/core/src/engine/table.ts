@@ -15,6 +15,7 @@ import {
   keyColumnIndex,
   positionsOf,
 } from "../table/key-column.ts";
+import { layoutOf, type PartitionLayout } from "../table/partition-layout.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import { measureSize } from "./capacity.ts";
 import type { CellBinding } from "./cell-binding.ts";
@@ -56,6 +57,8 @@ export class Table {
   derivation: Derivation | undefined = undefined;
   /** How many row ids a chunk has in a storage. */
   storedChunkRows = CHUNK_ROWS;
+  /** Defined if it is the marker of a partitioned table in an embedded store. */
+  readonly partitions: PartitionLayout | undefined;
   /** The binding that was used last. */
   binding: CellBinding | undefined = undefined;
   /** The unique secondary indexes, by their positions in `indexes`. */
@@ -72,6 +75,7 @@ export class Table {
     this.rows = rows;
     this.schema = schema;
     this.definition = definition;
+    this.partitions = layoutOf(name, definition);
     this.keyColumn = keyColumn;
     this.keyColumns = keyColumnIndex(schema, keyColumn, name);
     const key = positionsOf(this.keyColumns).map((position) => schema.fields[position]!.name);

@@ -19,8 +19,13 @@ const PRIME_5 = 0x165667b1 | 0;
 const BLOCK_BYTES = 2048;
 const lanes = new Int32Array(4);
 
-/** The xxHash32 of the first `length` bytes, as an unsigned number. @internal */
-export function xxHash32(bytes: Uint8Array, seed = 0, length = bytes.length): number {
+/** The xxHash32 of the bytes, as an unsigned number. @internal */
+export function xxHash32(bytes: Uint8Array, seed = 0): number {
+  return signedXxHash32(bytes, seed, bytes.length) >>> 0;
+}
+
+/** The xxHash32 of the first `length` bytes. */
+export function signedXxHash32(bytes: Uint8Array, seed: number, length: number): number {
   let at = 0;
   let hash = (seed + PRIME_5) | 0;
   if (length >= 16) {
@@ -76,5 +81,5 @@ function rotate(word: number, bits: number): number {
 function avalanche(hash: number): number {
   let mixed = Math.imul(hash ^ (hash >>> 15), PRIME_2);
   mixed = Math.imul(mixed ^ (mixed >>> 13), PRIME_3);
-  return (mixed ^ (mixed >>> 16)) >>> 0;
+  return mixed ^ (mixed >>> 16);
 }

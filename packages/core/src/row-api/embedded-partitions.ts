@@ -19,12 +19,11 @@ export function rulesOf(state: TransactionState): RuleKeeper {
 /** The layout that a table has for the transaction. That is no read of the marker (PT-3). */
 export function ownLayout(state: TransactionState, name: string): PartitionLayout | undefined {
   const visible = state.visible(name)?.value;
-  const isMarker = visible instanceof Table && visible.definition?.partitioning !== undefined;
-  if (!isMarker && !state.hasWholeWrites) return undefined;
-  const kind = state.entry(name)?.operation.kind;
+  let layout = visible instanceof Table ? visible.partitions : undefined;
+  const kind = state.hasWholeWrites ? state.entry(name)?.operation.kind : undefined;
   // Only a put makes a marker. Finding the definition after other steps may fail.
-  if (!isMarker && kind !== "put") return undefined;
-  const layout = layoutOf(name, definitionOf(kind === undefined ? visible : definingValue(state, name)));
+  if (kind === "put" || (kind !== undefined && layout !== undefined))
+    layout = layoutOf(name, definitionOf(definingValue(state, name)));
   // The commit could not tell which layout the writes were made for.
   if (layout !== undefined && state.active.isReadCommitted && !state.isReadOnly) rulesOf(state).guard(name);
   return layout;

@@ -13,12 +13,11 @@ import type { RangeOptions } from "../transaction/table-api.ts";
 const routersOf = memoize((layout: PartitionLayout) =>
   memoize((type: SomeRowType) => new PartitionRouter(layout, type)),
 );
-let last: PartitionRouter | undefined;
 
 /** @internal */
 export function routerOf(layout: PartitionLayout, type: SomeRowType): PartitionRouter {
-  if (last?.layout !== layout || last.type !== type) last = routersOf(layout)(type);
-  return last;
+  if ((layout.router as PartitionRouter | undefined)?.type !== type) layout.router = routersOf(layout)(type);
+  return layout.router as PartitionRouter;
 }
 
 class PartitionRouter {

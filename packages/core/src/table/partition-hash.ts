@@ -1,13 +1,14 @@
 /** The partition of a row's values (PT-1). Stored tables depend on it, so it can never change. */
 import type { KeyValue } from "../arrow/key-value.ts";
-import { xxHash32 } from "../ipc/checksum.ts";
+import { signedXxHash32 } from "../ipc/checksum.ts";
 
 const ZERO = 48;
 const { charCodeAt } = String.prototype;
 let bytes = new Uint8Array(64);
 
 /**
- * XXH32 of an integer as decimal text, or of the bytes of a text.
+ * XXH32 of an integer as decimal text, or of the bytes of a text. It is signed, so that V8 allocates no
+ * number.
  *
  * @param value as in a key, so text has one character for each byte of its UTF-8
  * @param seed the hash of the previous partition column, or 0 for the first
@@ -18,12 +19,12 @@ export function hashOfPartitionValue(value: KeyValue, seed: number): number {
   const length = isSmall
     ? writeDigits(value | 0)
     : writeText(typeof value === "string" ? value : String(value));
-  return xxHash32(bytes, seed, length);
+  return signedXxHash32(bytes, seed, length);
 }
 
-/** @internal */
+/** @param count a power of two up to 65,536 @internal */
 export function partitionOfHash(hash: number, count: number): number {
-  return Math.floor((hash * count) / 2 ** 32);
+  return ((hash >>> 16) * count) >>> 16;
 }
 
 function writeDigits(number: number): number {

@@ -38,6 +38,8 @@ export class PartitionLayout {
   readonly isCopied: boolean;
   /** By the numbers of the partitions. */
   readonly keys: readonly string[];
+  /** The last result of `routerOf`. Most tables are used with one row type. */
+  router: object | undefined = undefined;
 
   static of(table: string, partitioning: Partitioning): PartitionLayout {
     const known = layouts.get(partitioning);
@@ -54,7 +56,9 @@ export class PartitionLayout {
     this.table = table;
     this.partitioning = partitioning;
     this.isCopied = isCopy;
-    this.keys = Array.from({ length: count }, (_, number) => partitionKey({ table, count, number, isCopy }));
+    const keys = Array.from({ length: count }, (_, number) => partitionKey({ table, count, number, isCopy }));
+    // V8 compares the names of properties by their addresses, and other strings by their characters.
+    this.keys = Object.keys(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
   /** Whether a table or partition with this definition has the layout. */
