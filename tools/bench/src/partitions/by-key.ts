@@ -43,10 +43,10 @@ function caseOf(
       id = (id + 7919) % ROWS;
       return operation(table, id);
     };
-    const inTurn = async (count: number) => {
+    const oneByOne = async (count: number) => {
       for (let i = 0; i < count; i++) await next();
     };
-    return { run: callers === 1 ? inTurn : concurrently(callers, next) };
+    return { run: callers === 1 ? oneByOne : concurrently(callers, next) };
   };
   const subjects = NAMES.map((table) => ({ name: `khonsu, ${table}`, prepare: () => prepare(table) }));
   return { name, operations, subjects, warmUp: operations, slice: operations / (callers === 1 ? 100 : 1) };
