@@ -122,6 +122,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   const predicted = tx.confirmPrediction();
   if (predicted !== undefined) await predicted;
   if (tx.guards !== undefined) await verifyReferences(tx);
+  tx.usedLayouts?.checkBaselines();
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;
     await validatePeeks(tx);

@@ -30,6 +30,7 @@ import { encodeDefinition, isGuarded, type TableDefinition } from "../table/defi
 import type { IndexRange } from "../table/index-range.ts";
 import { missingPartition, type PartitionLayout } from "../table/partition-layout.ts";
 import type { TableChange } from "../table/table-change.ts";
+import { lastReadOf } from "../transaction/baselines.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { definingValue, noteRefusal, readContents } from "../transaction/reads.ts";
@@ -204,11 +205,7 @@ export class EmbeddedRuleStore implements StoredTables {
     if (guard !== undefined) return guard;
     const state = this.#state;
     const version = state.visible(name);
-    const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
-    const stored = guardedDefinitionOf(version?.value);
-    // An earlier write has not passed the rules, so the table must have none. It may be a partition.
-    const definition =
-      isWritten && (stored?.rules !== undefined || !isPartitionKey(name)) ? undefined : stored;
+    const definition = definitionToGuard(state, name, version);
     guard = { name, version, asOf: state.snapshot, definition, ranges: undefined, parents: NONE };
     this.guards = appended(this.guards, guard);
     if (this.guards.length > SEARCHED_MAX) this.#guardsByName ??= byName(this.guards);
@@ -231,6 +228,24 @@ export function replaceTable(
   put(state, key, undefined, options);
   if (definition !== undefined) state.host.hasDefinitions = true;
   put(state, key, value, options);
+}
+
+/** Undefined if the transaction has used the table as one without rules and partitions. */
+function definitionToGuard(
+  state: TransactionState,
+  name: string,
+  version: Version<Value> | undefined,
+): TableDefinition | undefined {
+  const stored = guardedDefinitionOf(version?.value);
+  if (stored === undefined) return undefined;
+  const isWritten = (state.entry(name)?.operation.kind ?? "ensure") !== "ensure";
+  if (isPartitionKey(name)) return isWritten && stored.rules !== undefined ? undefined : stored;
+  // PT-10: a read of the table before its conversion gives the rows of the partitions no baseline.
+  const isConverted =
+    stored.partitioning !== undefined &&
+    state.active.isReadCommitted &&
+    lastReadOf(state, name) < version!.timestamp;
+  return isWritten || isConverted ? undefined : stored;
 }
 
 function guardedDefinitionOf(value: Value | undefined): TableDefinition | undefined {

@@ -116,6 +116,19 @@ export class Layouts {
       : missingPartition(layout, key);
   }
 
+  /**
+   * PT-10: under read committed a read gives its baseline only to a write of the same partition.
+   *
+   * @throws ClusterError `KHONSU_WRITE_CONFLICT` if a table was read under one layout and written under another
+   */
+  checkBaselines(): void {
+    for (const [name, first] of this.#state.tables.firstPartitionings ?? []) {
+      const last = this.#assumed.get(name);
+      if (last === undefined || isSamePartitioning(first, last?.partitioning)) continue;
+      if (this.isWritten(name, last ?? undefined)) throw converted(name);
+    }
+  }
+
   /** What a guard names for a key that was written without the rules. It is 0 except for a partition. */
   hashOf(key: string): number {
     const table = partitionNameOf(key)?.table;

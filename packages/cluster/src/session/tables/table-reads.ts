@@ -1,6 +1,6 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
-import type { IsolationLevel, MaybePromise } from "@khonsu/core";
+import type { IsolationLevel, MaybePromise, Partitioning } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
 import { andThen, isRefusal } from "@khonsu/core/internal";
@@ -17,6 +17,7 @@ import {
   type TableMetadata,
   type TableVersion,
   tableBy,
+  tableOfKey,
   withDefinition,
 } from "@khonsu/core/tables";
 import { chunksOf, type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
@@ -76,6 +77,9 @@ export class TableReads {
 
   /** Under read committed, the version of each table whose metadata was seen first. */
   #metadataVersions: Map<string, VersionIdentity> | undefined = undefined;
+
+  /** Under read committed, how each partitioned table was first read. Undefined: as an ordinary table. */
+  firstPartitionings: Map<string, Partitioning | undefined> | undefined = undefined;
 
   constructor(state: ReadingState) {
     this.#state = state;
@@ -209,7 +213,20 @@ export class TableReads {
     const metadata = metadataIn(found, schema);
     this.#state.host.known.note(key, metadata.definition);
     this.#metadata.set(key, metadata);
+    const partitioning = metadata.definition?.partitioning;
+    if (partitioning !== undefined && this.#state.isolation === "read-committed")
+      this.#notePartitioning(tableOfKey(key), partitioning);
     return metadata;
+  }
+
+  /** A read is recorded after its metadata, so an earlier one of the table's own key has met no marker. */
+  #notePartitioning(table: string, partitioning: Partitioning): void {
+    const { host, reads } = this.#state;
+    this.firstPartitionings ??= new Map();
+    if (this.firstPartitionings.has(table)) return;
+    const basis =
+      reads.rows.firstVersion(table) ?? reads.basisOf(host.shards.placement.shardOf(table), table);
+    this.firstPartitionings.set(table, basis === "unread" ? partitioning : undefined);
   }
 
   /** Caches the metadata that arrived with the value of a marker or a partition. */

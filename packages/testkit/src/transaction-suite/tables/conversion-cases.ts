@@ -112,6 +112,35 @@ export const CONVERSION_CASES: Cases = {
     }
   },
 
+  "PT-10: under read committed no update is lost that a conversion has moved since the read": async (
+    stores,
+  ) => {
+    await openSales(stores);
+    const reads: ((tx: TransactionContext) => unknown)[] = [
+      (tx) => salesOf(tx).get([5, 1]),
+      (tx) => salesOf(tx).page({ prefix: [5] }),
+      (tx) => tx.read("sales"),
+    ];
+    for (const read of reads) {
+      for (const options of CONVERSIONS) {
+        await using late = stores.second.begin({ isolation: "read-committed" });
+        await stores.settle(Promise.resolve(read(late)));
+        await run(stores, (tx) => salesOf(tx).update([5, 1], { note: "kept" }));
+        await run(stores, (tx) => tx.alterTable("sales", options));
+        const end = async () => {
+          await salesOf(late).get([0, 0]);
+          salesOf(late).upsert({ shop: 5, id: 1, note: "lost" });
+          await late.commit();
+        };
+        await assert.rejects(
+          stores.settle(end()),
+          { retryable: true },
+          `${read}, ${JSON.stringify(options)}`,
+        );
+      }
+    }
+  },
+
   "PT-10: a transaction sees its own rows before and after its conversion": async (stores) => {
     await openSales(stores);
     for (const options of CONVERSIONS) {
