@@ -1,4 +1,6 @@
 /** `@khonsu/cluster/internal`: what only the packages of Khonsu use. It may change in any release. */
+
+export { keysToBackUp, listPartitions } from "./backup/backup-frames.ts";
 export type { ValueHead, ValueOptions } from "./backup/backup-values.ts";
 export {
   type BackupValue,
@@ -11,8 +13,17 @@ export {
   tablesToBackUp,
 } from "./backup/index.ts";
 export { jobTablesLast } from "./backup/job-tables-last.ts";
+export {
+  lacksRows,
+  missingPartitionsText,
+  type PartitionedTable,
+  partitionedTables,
+  type StoredHead,
+} from "./backup/partitioned-tables.ts";
+export { type BackupSurvey, surveyBackup } from "./backup/read-backup.ts";
 export { restoreValues } from "./backup/restore.ts";
-export { verifyRestore } from "./backup/restore-rules.ts";
+export { completePartitions, incompleteTables } from "./backup/restore-partitions.ts";
+export { type RestoredStore, verifyRestore } from "./backup/restore-rules.ts";
 export {
   type ComparisonReport,
   ReplicaComparison,
@@ -98,6 +109,8 @@ export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
 export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export type { WriteThrottle } from "./replica/write-throttle.ts";
+export { EarlierClients } from "./session/partitions/earlier-clients.ts";
+export type { ShardClient } from "./session/reported-versions.ts";
 export type { Capture } from "./shard/capture.ts";
 export type { Resolved } from "./shard/certify.ts";
 export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";

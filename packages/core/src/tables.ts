@@ -5,6 +5,7 @@
  */
 
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
+export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { cellOfText } from "./engine/cells/cell.ts";
@@ -46,11 +47,13 @@ export {
   orEmpty,
   type PartitionSummary,
   type StagedRows,
+  type StoredKey,
   selectionOf,
   stageRows,
   type TableSummary,
   transferOf,
   type UploadingStore,
+  versionOfValue,
 } from "./row-api/table-transfer.ts";
 export {
   columnsOfKey,

@@ -28,16 +28,18 @@ async function backup(
   path: string,
   flags: ConnectionFlags & ConsistencyFlags & SalvageFlags & { readonly quiet?: true },
 ): Promise<void> {
-  const [{ openStore }, { backUp }, { createProgress }, { copyWith }, { salvageOf }] = await Promise.all([
-    import("../client/open-store.ts"),
-    import("../client/transfer/backup.ts"),
-    import("../progress.ts"),
-    import("../client/recovery/available-copy.ts"),
-    import("../client/recovery/salvage.ts"),
-  ]);
+  const [{ openStore }, { backUp }, { createProgress }, { copyWith, reportIncomplete }, { salvageOf }] =
+    await Promise.all([
+      import("../client/open-store.ts"),
+      import("../client/transfer/backup.ts"),
+      import("../progress.ts"),
+      import("../client/recovery/available-copy.ts"),
+      import("../client/recovery/salvage.ts"),
+    ]);
   using _signals = endAtSignals(() => `There is no backup at ${path}: run the command again`);
   await using store = await openStore(flags, { readOnly: true, salvage: salvageOf(flags) });
   const progress = createProgress(flags.quiet === true);
-  const { rows, keys } = await copyWith(store, flags, (source) => backUp(source, path, progress));
+  const { rows, keys, incomplete } = await copyWith(store, flags, (source) => backUp(source, path, progress));
+  reportIncomplete(store, incomplete);
   process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

@@ -36,14 +36,19 @@ export function exportCommand(): Command {
 }
 
 async function exportFile(path: string, flags: ExportFlags): Promise<void> {
-  const [{ openStore }, { exportToFile }, { exportToDirectory }, { createProgress }, { copyWith }] =
-    await Promise.all([
-      import("../client/open-store.ts"),
-      import("../client/transfer/export-file.ts"),
-      import("../client/transfer/export-directory.ts"),
-      import("../progress.ts"),
-      import("../client/recovery/available-copy.ts"),
-    ]);
+  const [
+    { openStore },
+    { exportToFile },
+    { exportToDirectory },
+    { createProgress },
+    { copyWith, reportIncomplete },
+  ] = await Promise.all([
+    import("../client/open-store.ts"),
+    import("../client/transfer/export-file.ts"),
+    import("../client/transfer/export-directory.ts"),
+    import("../progress.ts"),
+    import("../client/recovery/available-copy.ts"),
+  ]);
   using _signals = endAtSignals(() =>
     flags.split
       ? "The finished files are kept, and the same command resumes from there"
@@ -52,6 +57,9 @@ async function exportFile(path: string, flags: ExportFlags): Promise<void> {
   await using store = await openStore(flags, { readOnly: true });
   const progress = createProgress(flags.quiet === true);
   const run = flags.split ? exportToDirectory : exportToFile;
-  const { rows, keys } = await copyWith(store, flags, (source) => run(source, path, flags, progress));
+  const { rows, keys, incomplete } = await copyWith(store, flags, (source) =>
+    run(source, path, flags, progress),
+  );
+  reportIncomplete(store, incomplete);
   process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

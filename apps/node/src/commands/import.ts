@@ -29,6 +29,8 @@ export function importCommand(): Command {
         "primaryKey",
         "index",
         "unique",
+        "partitionBy",
+        "partitions",
       ]),
     )
     .option(

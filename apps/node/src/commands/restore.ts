@@ -8,6 +8,7 @@ import { type ConnectionFlags, withConnection } from "./options.ts";
 interface RestoreFlags extends ConnectionFlags {
   readonly exists: "fail" | "replace";
   readonly restart?: true;
+  readonly fillMissing?: true;
   readonly quiet?: true;
 }
 
@@ -23,6 +24,7 @@ export function restoreCommand(): Command {
         .default("fail"),
     )
     .option("--restart", "start again, ignoring an interrupted restore of another backup")
+    .option("--fill-missing", "create the partitions that a rescued backup lacks, without rows")
     .option("--quiet", "do not show progress")
     .action(restoreFile);
   return withConnection(command);

@@ -56,7 +56,7 @@ async function* entries(): AsyncGenerator<readonly [string, RecordBatch]> {
 async function contentOf(path: string): Promise<string> {
   let content = "";
   if (path.endsWith(".khonsu"))
-    for await (const value of readBackup(path, await checkBackup(path), () => {}))
+    for await (const value of readBackup(path, (await checkBackup(path)).manifest, () => {}))
       content += value.key + (value.kind === "small" ? toJson([...rowsOf(value.batch)]) : "");
   else for await (const batch of readBatches(path)) for (const row of rowsOf(batch)) content = toJson(row);
   return content;

@@ -1,13 +1,26 @@
 /** Encodes keys and their rows as a backup. A reader can verify that it is complete (BK-2). */
 import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { encodeDefinition, type TableSummary, transferOf } from "@khonsu/core/tables";
+import {
+  encodeDefinition,
+  isPartitionKey,
+  PARTITION_PREFIX,
+  type TableSummary,
+  transferOf,
+} from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import { assertWellFormed, encode } from "../protobuf/fields.ts";
 import { checksumOf } from "../protobuf/frames.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
-import { digestAfter, frameOf, preamble, TABLES_FORMAT, VALUE_BYTES_MAX } from "./framing.ts";
+import {
+  digestAfter,
+  frameOf,
+  PARTITIONS_FORMAT,
+  preamble,
+  TABLES_FORMAT,
+  VALUE_BYTES_MAX,
+} from "./framing.ts";
 import { type Definition, type Entry, Frame } from "./gen/backup.ts";
 
 /** The progress of a backup or a restore. */
@@ -50,9 +63,25 @@ const PART_BYTES = 2 ** 22;
 
 const encoder = new TextEncoder();
 
-/** @internal The tables that need format 2. Without any, earlier releases can read the backup. */
+/** @internal The keys that need format 2 or 3, partitions first. Without any, the backup has format 1. */
 export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
-  return transferOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
+  const tables = await transferOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
+  return [...(await listPartitions(tx)), ...tables];
+}
+
+/** @internal All partitions, also those of Khonsu's own tables and those whose marker is missing. */
+export async function listPartitions(tx: TransactionContext): Promise<readonly TableSummary[]> {
+  const reserved = await transferOf(tx).listTables({ prefix: PARTITION_PREFIX });
+  return reserved.filter(({ key }) => isPartitionKey(key));
+}
+
+/** Only a scan that begins among the reserved keys shows them (PT-8). */
+export const ALL_STORED = [{ to: PARTITION_PREFIX }, { from: PARTITION_PREFIX }] as const;
+
+/** @internal All keys as they are stored, in order. A partitioned table is never in memory as a whole. */
+export async function* keysToBackUp(tx: TransactionContext): AsyncGenerator<readonly [string, RecordBatch]> {
+  for (const range of ALL_STORED)
+    for await (const [key, rows] of transferOf(tx).scanStored(range)) yield [key, rows];
 }
 
 /**
@@ -76,7 +105,10 @@ export async function* backupFrames(
   let pendingBytes = 0;
   let definitions: Definition[] = [];
   const tables = new Map(options.tables?.map(({ key, definition }) => [key, definition]));
-  yield tables.size === 0 ? preamble() : preamble(TABLES_FORMAT);
+  const hasPartitions = [...tables].some(
+    ([key, definition]) => isPartitionKey(key) || definition?.partitioning,
+  );
+  yield tables.size === 0 ? preamble() : preamble(hasPartitions ? PARTITIONS_FORMAT : TABLES_FORMAT);
   yield sealer.seal({ kind: "head", source, madeAtMs: Math.floor(madeAtMs) });
   const flush = () => {
     const frame = sealer.seal({ kind: "entries", entries: pending, definitions });

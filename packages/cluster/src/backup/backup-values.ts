@@ -4,6 +4,7 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { storedDefinition, type TableDefinition } from "@khonsu/core/tables";
 import { concatWidening } from "@khonsu/core/values";
 import type { BackupManifest } from "./backup-frames.ts";
+import type { PartitionedTable } from "./partitioned-tables.ts";
 import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
 
 /** @internal */
@@ -18,6 +19,8 @@ export type BackupValue = ValueHead &
     | { readonly kind: "small"; readonly batch: RecordBatch; readonly bytes: number }
     /** The caller reads `batches` before it requests the next value. It should upload them. */
     | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
+    /** Only a restore makes these. */
+    | { readonly kind: "marker"; readonly table: PartitionedTable }
   );
 
 /** @internal */
@@ -62,6 +65,11 @@ export async function* readValues(
   }
 }
 
+/** The next value can be read only after all rows of this one. */
+export async function skipValue(value: BackupValue): Promise<void> {
+  if (value.kind === "large") for await (const _ of value.batches);
+}
+
 async function* entriesOf(
   source: AsyncIterable<Uint8Array>,
   { onEntry, onManifest }: ValueOptions,
@@ -84,8 +92,8 @@ async function* entriesOf(
 const GROUP_BYTES = 2 ** 18;
 
 /**
- * Groups values into the transactions of a restore: a list of up to `keysMax` small values, or one large
- * value. The grouping depends only on the backup, so an interrupted restore can resume by position.
+ * Groups values into the transactions of a restore: a list of up to `keysMax` small values, or any one
+ * other. The grouping depends only on the backup, so an interrupted restore can resume by position.
  * @internal
  */
 export async function* groupForRestore(
@@ -102,7 +110,7 @@ export async function* groupForRestore(
     }
     if (group.length > 0) yield group;
     [group, bytes] = [[], 0];
-    if (value.kind === "large") yield value;
+    if (value.kind !== "small") yield value;
   }
   if (group.length > 0) yield group;
 }

@@ -4,7 +4,13 @@
  */
 import type { ClusterSession } from "../session/cluster-session.ts";
 import type { ClusterTransaction } from "../session/cluster-transaction.ts";
-import { type BackupManifest, type BackupOptions, backupFrames, tablesToBackUp } from "./backup-frames.ts";
+import {
+  type BackupManifest,
+  type BackupOptions,
+  backupFrames,
+  keysToBackUp,
+  tablesToBackUp,
+} from "./backup-frames.ts";
 
 export interface BackupSink {
   /** Accepts bytes, which are not modified afterwards. Resolves once the sink can accept more. */
@@ -26,7 +32,7 @@ export async function backup(
 ): Promise<BackupManifest> {
   const body = async (tx: ClusterTransaction) => {
     const tables = await tablesToBackUp(tx);
-    const frames = backupFrames(tx.scan(), { snapshot: () => tx.snapshot ?? 0, ...options, tables });
+    const frames = backupFrames(keysToBackUp(tx), { snapshot: () => tx.snapshot ?? 0, ...options, tables });
     for (;;) {
       const { done, value } = await frames.next();
       if (done === true) return value;

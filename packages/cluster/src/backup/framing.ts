@@ -15,6 +15,8 @@ const MAGIC = new TextEncoder().encode("KHONSUBK");
 const FORMAT = 1;
 /** Adds table definitions, and values that span several entries. */
 export const TABLES_FORMAT = 2;
+/** Adds the reserved keys of partitions, which an earlier release would restore to the wrong shards. */
+export const PARTITIONS_FORMAT = 3;
 /** The maximum value size. A frame has at most `frameBytes` of other entries, plus the fields around them. */
 export const VALUE_BYTES_MAX = FRAME_BYTES_MAX - 2 ** 26;
 
@@ -83,6 +85,6 @@ function formatIn(start: Uint8Array | undefined): number | undefined {
   if (start === undefined) return undefined;
   if (!MAGIC.every((byte, at) => start[at] === byte)) throw corrupt("it is not a Khonsu backup");
   const format = new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length, true);
-  if (format === FORMAT || format === TABLES_FORMAT) return format;
-  throw corrupt(`its format is ${format}, and this version reads formats up to ${TABLES_FORMAT}`);
+  if (format >= FORMAT && format <= PARTITIONS_FORMAT) return format;
+  throw corrupt(`its format is ${format}, and this version reads formats up to ${PARTITIONS_FORMAT}`);
 }

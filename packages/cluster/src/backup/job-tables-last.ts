@@ -1,6 +1,6 @@
 /** AP-45: an app that runs on the restored store starts its jobs at once, so their data has to be there. */
 import { isJobTable } from "@khonsu/core/internal";
-import type { BackupValue } from "./backup-values.ts";
+import { type BackupValue, skipValue } from "./backup-values.ts";
 
 /**
  * The values of a backup, with the job tables at the end.
@@ -17,7 +17,7 @@ export async function* jobTablesLast(
       if (isJobTable(value.key) !== isFirstPass) yield value;
       else {
         hasSkipped = true;
-        if (value.kind === "large") for await (const _ of value.batches);
+        await skipValue(value);
       }
     }
     if (!hasSkipped) return;

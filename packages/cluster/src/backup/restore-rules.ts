@@ -4,10 +4,17 @@ import { codeOf, messageOf } from "@khonsu/core/errors";
 import {
   batchTableOf,
   carryMarks,
+  isPartitionKey,
+  layoutOf,
   ruledTransactionOf,
   type TableDefinition,
   transferOf,
 } from "@khonsu/core/tables";
+
+/** @internal */
+export interface RestoredStore {
+  transact<T>(body: (tx: TransactionContext) => MaybePromise<T>): Promise<T>;
+}
 
 /** Call it before the table is replaced. */
 export async function keepMarks(
@@ -16,22 +23,21 @@ export async function keepMarks(
   definition: TableDefinition | undefined,
 ): Promise<void> {
   const rules = definition?.rules;
-  if (rules === undefined || !rules.defaults.some(({ kind }) => kind === "sequence")) return;
+  if (rules === undefined || isPartitionKey(key) || !rules.defaults.some(({ kind }) => kind === "sequence"))
+    return;
   const replaced = (await batchTableOf(tx, key)!.metadata())?.definition?.rules;
   if (replaced !== undefined) await carryMarks(tx, replaced, rules);
 }
 
 /**
- * Verifies the references from and to the restored tables, in one transaction for each referring table.
+ * Verifies the references from and to the restored tables, in one transaction for each referring table or
+ * each of its partitions.
  *
  * @param restored the keys of the declared tables among them
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, whose message names an orphan of each table that has any
  * @internal
  */
-export async function verifyRestore(
-  store: { transact<T>(body: (tx: TransactionContext) => MaybePromise<T>): Promise<T> },
-  restored: ReadonlySet<string>,
-): Promise<void> {
+export async function verifyRestore(store: RestoredStore, restored: ReadonlySet<string>): Promise<void> {
   if (restored.size === 0) return;
   const tables = await store.transact((tx) =>
     transferOf(tx).listTables({ bytesMin: Number.POSITIVE_INFINITY }),
@@ -40,8 +46,12 @@ export async function verifyRestore(
   for (const { key, definition } of tables) {
     if (!definition?.rules?.references.some(({ table }) => restored.has(key) || restored.has(table)))
       continue;
+    const layout = layoutOf(key, definition);
     try {
-      await store.transact((tx) => ruledTransactionOf(tx).withRules!((rules) => rules.verifyRestored(key)));
+      for (const each of layout?.keys.slice(0, layout.isCopied ? 1 : undefined) ?? [key])
+        await store.transact((tx) =>
+          ruledTransactionOf(tx).withRules!((rules) => rules.verifyRestored(each)),
+        );
     } catch (error) {
       if (!BROKEN.has(codeOf(error))) throw error;
       violations.push(error as Error);

@@ -15,14 +15,17 @@ import {
   SEQUENCES,
   stageRows,
   type TableDefinition,
+  tableOfKey,
   type UploadingStore,
 } from "@khonsu/core/tables";
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
-import type { BackupManifest, BackupProgress } from "./backup-frames.ts";
+import { ALL_STORED, type BackupManifest, type BackupProgress } from "./backup-frames.ts";
 import { type BackupValue, groupForRestore, readValues } from "./backup-values.ts";
 import { jobTablesLast } from "./job-tables-last.ts";
-import { verifyBackup } from "./read-backup.ts";
+import type { PartitionedTable } from "./partitioned-tables.ts";
+import { surveyBackup } from "./read-backup.ts";
+import { completePartitions, incompleteTables, markersFirst, restoreMarker } from "./restore-partitions.ts";
 import { keepMarks, verifyRestore } from "./restore-rules.ts";
 
 export interface RestoreOptions {
@@ -31,6 +34,8 @@ export interface RestoreOptions {
    * false.
    */
   readonly resume?: boolean | undefined;
+  /** Whether the partitions that a rescued backup lacks are created without rows. Default: false. */
+  readonly fillMissing?: boolean | undefined;
   /** The number of keys in one transaction. At least 1. Default 200. */
   readonly keysPerTransaction?: number | undefined;
   /** The number of concurrent transactions. At least 1. Default 4. */
@@ -44,6 +49,7 @@ export interface RestoreOptions {
  * @param open starts reading the backup from the beginning; called twice, and once more if it has jobs
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`: all keys were written, and some rows lack their parents
+ * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`: all keys were written, and some tables lack partitions
  * @throws any other error: some keys may have been written; retry with `resume`
  */
 export async function restore(
@@ -51,7 +57,7 @@ export async function restore(
   open: () => AsyncIterable<Uint8Array>,
   options: RestoreOptions = {},
 ): Promise<BackupManifest> {
-  const manifest = await verifyBackup(open());
+  const { manifest, partitioned } = await surveyBackup(open());
   if (options.resume !== true) await assertEmpty(session);
   const { keysPerTransaction = 200, transactionsMax = 4, onProgress } = options;
   let [keys, bytes] = [0, 0];
@@ -62,8 +68,9 @@ export async function restore(
   const declared = await restoreValues(values, {
     store: { upload: (key, batches, { mode }) => session.upload(key, batches, { inlineBytes: 0, mode }) },
     keysMax: keysPerTransaction,
+    partitioned,
     howToWrite,
-    async commit({ rows, write, isLarge }) {
+    async commit({ rows, write, isAwaited }) {
       const transact = async (): Promise<void> => {
         await session.transact(write);
         keys += rows.size;
@@ -71,7 +78,7 @@ export async function restore(
       };
       if ([...rows.keys()].some(isJobTable)) await Promise.all(writing);
       if (failures.length > 0) throw failures[0];
-      if (isLarge) return transact();
+      if (isAwaited) return transact();
       while (writing.size >= transactionsMax) await Promise.race(writing);
       if (failures.length > 0) throw failures[0];
       const pending = transact().catch((error: unknown) => failures.push(error));
@@ -81,6 +88,8 @@ export async function restore(
   });
   await Promise.all(writing);
   if (failures.length > 0) throw failures[0];
+  const incomplete = await completePartitions(session, partitioned, options.fillMissing === true);
+  if (incomplete.length > 0) throw incompleteTables(incomplete, "resume this one with fillMissing");
   await verifyRestore(session, declared);
   return manifest;
 }
@@ -88,7 +97,8 @@ export async function restore(
 async function assertEmpty(session: ClusterSession): Promise<void> {
   const found = await session.transact(
     async (tx) => {
-      for await (const [key] of tx.scan({ limit: 1 })) return key;
+      for (const range of ALL_STORED)
+        for await (const [key] of tx.scanStored({ ...range, limit: 1 })) return tableOfKey(key);
       return undefined;
     },
     { readOnly: true },
@@ -105,6 +115,8 @@ export interface RestoreTarget {
   readonly store: UploadingStore;
   /** The maximum number of keys in one transaction. */
   readonly keysMax: number;
+  /** The partitioned tables of the backup. */
+  readonly partitioned: ReadonlyMap<string, PartitionedTable>;
   howToWrite(definition: TableDefinition | undefined): LoadOptions;
   /** Whether an earlier run has committed the next part, which then needs no upload. */
   isNextPartDone?(): boolean;
@@ -112,8 +124,11 @@ export interface RestoreTarget {
     /** The number of rows by key. */
     readonly rows: ReadonlyMap<string, number>;
     readonly write: (tx: TransactionContext) => Promise<void>;
-    /** The rows of a large value are freed when `commit` returns, so it must wait for the transaction. */
-    readonly isLarge: boolean;
+    /**
+     * Whether `commit` must wait for the transaction. The rows of a large value are freed when it returns,
+     * and partitions need their marker.
+     */
+    readonly isAwaited: boolean;
   }): Promise<void>;
 }
 
@@ -131,7 +146,7 @@ export async function restoreValues(
     ...target.howToWrite(definition),
     isRestore: true,
   });
-  for await (const part of groupForRestore(values, target.keysMax)) {
+  for await (const part of groupForRestore(markersFirst(values, target.partitioned), target.keysMax)) {
     for (const { key, definition } of [part].flat()) if (definition !== undefined) declared.add(key);
     if (Array.isArray(part)) {
       const rows = new Map(part.map(({ key, batch }) => [key, batch.numRows]));
@@ -142,11 +157,17 @@ export async function restoreValues(
             ? restoreMarks(tx, batch)
             : loadRows(tx, key, batch, optionsFor(definition)));
       };
-      await target.commit({ rows, write, isLarge: false });
+      await target.commit({ rows, write, isAwaited: false });
       continue;
     }
-    const { key, batches, definition } = part;
+    const { key, definition } = part;
     const options = optionsFor(definition);
+    if (part.kind === "marker") {
+      const write = (tx: TransactionContext) => restoreMarker(tx, part.table, options);
+      await target.commit({ rows: new Map([[key, 0]]), write, isAwaited: true });
+      continue;
+    }
+    const { batches } = part;
     // The marks are compared with the stored ones, so they stay in memory.
     const store = key === SEQUENCES ? {} : target.store;
     const staged = target.isNextPartDone?.()
@@ -159,7 +180,7 @@ export async function restoreValues(
       await (key === SEQUENCES ? restoreMarks(tx, staged!.batch!) : staged!.writeIn(tx, options));
     };
     await target
-      .commit({ rows: new Map([[key, count]]), write, isLarge: true })
+      .commit({ rows: new Map([[key, count]]), write, isAwaited: true })
       .finally(() => staged?.drop());
   }
   return declared;

@@ -360,7 +360,10 @@ export class ClusterNode {
       const seed = Math.floor(this.#options.runtime.random() * 2 ** 32);
       hosted.recovery = new ShardRecovery(machine, seed, LOOK_TICKS);
     }
-    for (const { id, participants } of hosted.recovery.due((shard) => this.replicaOf(shard)?.log))
+    for (const { id, participants } of hosted.recovery.due(
+      (shard) => this.replicaOf(shard)?.log,
+      this.#options.runtime.now(),
+    ))
       void this.coordinators.recover(id, participants);
   }
 }

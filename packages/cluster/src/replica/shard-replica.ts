@@ -34,6 +34,7 @@ import {
 import type { Applied, Prepared, ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import type { RowsRead, ShardTransaction } from "../shard/transaction.ts";
 import { requiredVersion } from "../shard/transaction.ts";
+import { graceMs } from "../shard/uploads/payloads.ts";
 import { type Validation, validate, validateUpTo } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { jittered, pause } from "../time/pause.ts";
@@ -493,7 +494,7 @@ export class ShardReplica {
       let status = await callHome(id, { kind: "inquire", id });
       const isOpen = status.kind === "prepared" || status.kind === "unknown";
       if (isOpen && isNewest) return responses.note(id, status);
-      if (isOpen && runtime.now() - doubtedFrom > timeouts.inDoubtMs) {
+      if (isOpen && runtime.now() - doubtedFrom > timeouts.inDoubtMs + graceMs(log.machine.preparedAs(id))) {
         const outcome = { kind: "aborted", reason: { kind: "recovery" } } as const;
         status = await callHome(id, { kind: "decide", id, outcome });
       }

@@ -21,11 +21,15 @@ import type { SeenKey } from "./read-log.ts";
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 2 ** 20;
 
-/** @param check throws if the scan's handle may no longer be used */
+/**
+ * @param check throws if the scan's handle may no longer be used
+ * @param showsMarkers whether a partitioned table has no rows
+ */
 export async function* scanCluster(
   state: ClusterState,
   plan: ScanPlan,
   check: () => void,
+  showsMarkers = false,
 ): AsyncGenerator<readonly [string, RecordBatch], void, undefined> {
   const { range, isReverse, limit } = plan;
   // The scan sees the writes that were issued before it.
@@ -55,7 +59,7 @@ export async function* scanCluster(
     const written = state.writes.get(key);
     if (written !== undefined) written.isReadBack = true;
     const stored = written === undefined ? entry?.value : await state.applied(written.intent, key);
-    const isPartitioned = stored?.numRows === 0 && state.layoutOf(key) !== undefined;
+    const isPartitioned = !showsMarkers && stored?.numRows === 0 && state.layoutOf(key) !== undefined;
     const value = isPartitioned ? await valueOfTable(state, key) : stored;
     if (value === undefined) continue;
     if (count++ === 0 && written === undefined) scanned.first = key;

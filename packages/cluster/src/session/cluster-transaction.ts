@@ -39,6 +39,7 @@ import {
   ownRowType,
   partitionNameOf,
   type SomeRowType,
+  type StoredKey,
   strictDefineOf,
   type TableChange,
   type TableDefinition,
@@ -306,26 +307,29 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   load(upload: Upload, options: LoadOptions = {}): void {
     const { key, batch, sent } = upload;
     const state = this.#state;
-    if (sent?.uploader.isEnded === true) throw uploadLost(false);
+    if (sent?.sender.isEnded === true) throw uploadLost(false);
     if (sent === undefined) return loadRows(this, key, batch, options) as undefined;
     this.#checkWritable(key, options.isRestore);
     state.operations.write(() => {
       const isMerged = options.mode === "append" || options.mode === "upsert";
-      const former = state.writes.get(key)?.intent;
-      const isRedefined = former?.kind === "merge" && former.isDefinitionOnly;
+      const isWritten = (each: string) => {
+        const former = state.writes.get(each)?.intent;
+        return former !== undefined && !(former.kind === "merge" && former.isDefinitionOnly);
+      };
       // The client would have to combine its own rows with the uploaded ones.
-      if (isMerged && former !== undefined && !isRedefined) {
+      if (isMerged && [...sent.sender.sent.keys()].some(isWritten)) {
         const message = `Cannot add uploaded rows to ${JSON.stringify(key)}: the transaction has written it`;
         throw new KhonsuError("KHONSU_INVALID_OPTION", message);
       }
     });
     const noteUploaded = () => {
-      state.writes.set({ ...state.writes.get(key)!, uploaded: sent });
+      for (const [each, uploaded] of sent.sender.sent)
+        state.writes.set({ ...state.writes.get(each)!, uploaded });
       state.hasUploads = true;
     };
     const ruled = (rules: TransactionRules) =>
-      loadByRules(rules, key, batch, sent.checked, options).then(noteUploaded);
-    if (sent.checked !== undefined || isGuarded(options.definition))
+      loadByRules(rules, key, batch, sent, options).then(noteUploaded);
+    if ((sent.checked ?? sent.sender.layout) !== undefined || isGuarded(options.definition))
       return state.withRules(ruled) as undefined;
     return state.writeBy(key, ruled, () => {
       loadRows(this.handleOf(state.scope), key, batch, options);
@@ -381,6 +385,15 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   /** @internal */
   knownRules(key: string): TableRules | undefined {
     return this.#state.host.known.rules.get(key);
+  }
+
+  /** @internal */
+  async *scanStored(options: ScanOptions): AsyncGenerator<StoredKey, void, undefined> {
+    const state = this.#state;
+    const check = () => state.checkUsable(this.#scope);
+    check();
+    for await (const [key, rows] of scanCluster(state, scanPlan(options), check, true))
+      yield [key, rows, isMarker(state, key) ? state.layoutOf(key) : undefined];
   }
 
   /** @internal */

@@ -71,6 +71,13 @@ export async function versionOfOwner(
   }
 }
 
+/** The error if a shard of the table is below `GUARDS_VERSION`. */
+export function needsUpgrade(table: string): ClusterError {
+  const why = "first upgrade all nodes of the cluster, which have to be reachable once";
+  const message = `Cannot change the rules or partitions of ${JSON.stringify(table)}: ${why}`;
+  return new ClusterError("KHONSU_STORAGE_FORMAT", message);
+}
+
 /** The highest version that the shard has reported to this client. */
 export function reportedVersion(shards: ShardAccess, shard: number): number {
   return knownOf(shards).get(shard)?.reported ?? MERGE_VERSION;

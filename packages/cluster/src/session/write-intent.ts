@@ -9,7 +9,7 @@ import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { StoredValue } from "@khonsu/core/values";
 import type { VersionIdentity } from "../shard/transaction.ts";
 import type { Basis } from "./read-log.ts";
-import type { SentRows } from "./uploads/upload.ts";
+import type { SentRows } from "./uploads/row-sender.ts";
 
 export type MergeStep =
   | AddedRows

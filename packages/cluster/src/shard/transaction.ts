@@ -163,8 +163,8 @@ export function changesDefinition({ operation }: Write): boolean {
 
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
-  const { guards, writes } = transaction;
-  if (guards !== undefined) return GUARDS_VERSION;
+  const { applyMs, guards, writes } = transaction;
+  if ((guards ?? applyMs) !== undefined) return GUARDS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
   if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.hasShortSchema))) return SHORT_SCHEMA_VERSION;
@@ -267,6 +267,8 @@ export interface ShardTransaction {
   readonly uploads?: readonly UploadReference[] | undefined;
   /** From `GUARDS_VERSION` on. Sorted by key, without duplicates. Undefined: none. @internal */
   readonly guards?: readonly RuleGuard[] | undefined;
+  /** UP-11, from `GUARDS_VERSION` on: the `uploadApplyMs` of all its shards. @internal */
+  readonly applyMs?: number | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

@@ -144,7 +144,7 @@ test("UP-1, UP-3: an upload is invisible, survives a rejected commit, and is con
       return router.ask(shard, request);
     });
     const upload = await runtime.settle(session.upload("t", [BATCH.slice(0, 1000), BATCH.slice(1000)], SENT));
-    expect(await heldBytes(cluster)).toBe(3 * upload.sent!.uploader.bytes);
+    expect(await heldBytes(cluster)).toBe(3 * upload.sent!.sender.sent.get(upload.key)!.uploader.bytes);
     expect(await read(cluster, "t")).toBeUndefined();
     const refused = session.transact((tx) => tx.load(upload, { ifVersion: 1 as never }));
     await expect(runtime.settle(refused)).rejects.toMatchObject({ code: "KHONSU_VERSION_MISMATCH" });

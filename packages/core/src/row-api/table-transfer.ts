@@ -5,8 +5,9 @@ import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
-import { KhonsuError } from "../errors.ts";
+import { isKhonsuError, KhonsuError } from "../errors.ts";
 import type { TableDefinition } from "../table/definition.ts";
+import type { PartitionLayout } from "../table/partition-layout.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
 
@@ -42,8 +43,13 @@ export function selectionOf({ key, prefix }: ListOptions): ScanOptions {
   return prefix === undefined ? {} : { prefix };
 }
 
+/** A key with its own rows. A marker has none, and is the only kind of key with a layout. @internal */
+export type StoredKey = readonly [key: string, rows: RecordBatch, layout: PartitionLayout | undefined];
+
 /** @internal */
 export interface TableTransfer {
+  /** Like `scan`, but it does not read the partitions of a table in place of its marker. */
+  scanStored(options: ScanOptions): Iterable<StoredKey> | AsyncIterable<StoredKey>;
   /** Replaces the rows and the definition (TB-2). Without a definition the table becomes undeclared. */
   replaceTable(
     key: string,
@@ -64,6 +70,17 @@ export interface TableTransfer {
 /** The transactions of all stores have these methods, which are not part of their public types. @internal */
 export function transferOf(tx: TransactionContext): TableTransfer {
   return tx as TransactionContext & TableTransfer;
+}
+
+/** Like `version`, but undefined for a partitioned table, which is not one value (PT-9). @internal */
+export async function versionOfValue(tx: TransactionContext, key: string): Promise<number | undefined> {
+  try {
+    return await tx.version(key);
+  } catch (error) {
+    // `version` has no options, so nothing else gives this code.
+    if (isKhonsuError(error, "KHONSU_INVALID_OPTION")) return undefined;
+    throw error;
+  }
 }
 
 export interface LoadOptions extends WriteOptions {
@@ -119,7 +136,11 @@ export interface UploadingStore {
   upload?(
     key: string,
     batches: AsyncIterable<RecordBatch>,
-    options: { readonly signal?: AbortSignal | undefined; readonly mode?: LoadOptions["mode"] },
+    options: {
+      readonly signal?: AbortSignal | undefined;
+      readonly mode?: LoadOptions["mode"];
+      readonly definition?: TableDefinition | undefined;
+    },
   ): Promise<StagedRows>;
 }
 
@@ -128,6 +149,7 @@ export interface UploadingStore {
  *
  * @param batches at least one, all with the same columns
  * @param mode how the rows will be written, if that is known
+ * @param definition for the mode "replace", since it decides which shards get the rows
  * @internal
  */
 export async function stageRows(
@@ -136,8 +158,9 @@ export async function stageRows(
   batches: AsyncIterable<RecordBatch>,
   signal?: AbortSignal,
   mode?: LoadOptions["mode"],
+  definition?: TableDefinition,
 ): Promise<StagedRows> {
-  if (store.upload !== undefined) return store.upload(key, batches, { signal, mode });
+  if (store.upload !== undefined) return store.upload(key, batches, { signal, mode, definition });
   const all: RecordBatch[] = [];
   for await (const batch of batches) all.push(toRecordBatch(batch));
   const rows = concatWidening(all.splice(0));

@@ -75,6 +75,10 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     return this.stored.draw(sequence, least, count);
   }
 
+  sizeToConvert(name: string): ReturnType<NonNullable<RuleStore["sizeToConvert"]>> {
+    return this.stored.sizeToConvert?.(name);
+  }
+
   noteRefusal(name: string, error: unknown): unknown {
     return this.stored.noteRefusal(name, error);
   }
@@ -144,8 +148,19 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     const { stored } = this;
     const layout = stored.layoutOf(name);
     if (layout === undefined) return stored.add(name, rows, policy, isUpsert);
-    refuseResolver(name, policy.onConflict);
     const parts = new Map(Array.from(layout.split(rows), ([number, part]) => [layout.keys[number]!, part]));
+    return this.addParts(layout, parts, policy, isUpsert);
+  }
+
+  /** Like `add`, for rows that are divided already. @param parts by the keys of partitions */
+  addParts(
+    layout: PartitionLayout,
+    parts: ReadonlyMap<string, RecordBatch>,
+    policy: ConflictPolicy,
+    isUpsert: boolean,
+  ): MaybePromise<void> {
+    const { stored } = this;
+    refuseResolver(layout.table, policy.onConflict);
     const used = policyOfPartitions(layout, policy);
     return this.#inEach(layout, [...parts.keys()], (key) => stored.add(key, parts.get(key)!, used, isUpsert));
   }
@@ -177,8 +192,8 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
   }
 
   /**
-   * Writes only this key, so that each partition can be restored by a transaction of its own. The partitions
-   * of a table that it replaces are dropped, unless they keep their keys.
+   * Writes only this key, so that each partition can be restored by a transaction of its own. A table that it
+   * replaces loses all its partitions, so that old and restored rows are never read together.
    */
   *restoreKey(
     key: string,
@@ -188,8 +203,7 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
   ): Flow<void> {
     const { stored } = this;
     yield* wait(stored.metadata(key));
-    const kept = new Set(layoutOf(key, definition)?.keys);
-    const dropped = stored.layoutOf(key)?.keys.filter((each) => !kept.has(each)) ?? [];
+    const dropped = stored.layoutOf(key)?.keys ?? [];
     yield* each(dropped, (partition) => stored.metadata(partition));
     for (const partition of dropped) yield* wait(stored.put(partition, undefined, undefined));
     if (definition?.rules !== undefined || definition?.partitioning !== undefined)

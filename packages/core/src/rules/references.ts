@@ -231,10 +231,15 @@ export class CheckedBatches {
   }
 }
 
-/** Verifies the checks of a table and some of its references on all its rows. */
-export function* verifyRows(store: RuleStore, table: RuledTable, references = table.references): Flow<void> {
+/** Verifies the checks of a table and some of its references on all its rows, or on one partition's. */
+export function* verifyRows(
+  store: RuleStore,
+  table: RuledTable,
+  references = table.references,
+  key = table.name,
+): Flow<void> {
   const checked = new CheckedBatches(table, references);
-  for (const batch of yield* guardedRows(store, table.name)) checked.add(batch);
+  for (const batch of yield* guardedRows(store, key)) checked.add(batch);
   for (const obligation of checked.obligations(true)) yield* verify(store, obligation);
 }
 

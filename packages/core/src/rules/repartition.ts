@@ -1,6 +1,7 @@
 /** Partitions a table, changes its layout, or joins its partitions again (PT-10). */
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
+import { KhonsuError } from "../errors.ts";
 import {
   checkPartitionColumns,
   describePartitioning,
@@ -29,9 +30,28 @@ export function* repartition(
   if (isSamePartitioning(old, partitioning)) return;
   // A wrong column is refused before the rows are read.
   checkPartitionColumns(schema, others.key, others.indexes, partitioning?.by ?? []);
+  if (!isNew) yield* refuseLarge(store, name, partitioning);
   const rows = isNew ? emptyBatchOf(schema) : concatWidening([...(yield* guardedRows(store, name))]);
   const next = partitioning === undefined ? others : { ...others, partitioning };
   yield* wait(store.replaceTable(name, rows, next, { onConflict: "fail" }));
+}
+
+/** Writers wait for a conversion, and a cluster holds them back for at most 30 s (TX-56). */
+const CONVERTED_ROWS_MAX = 2_000_000;
+const CONVERTED_MEBIBYTES_MAX = 256;
+
+function* refuseLarge(store: RuleStore, name: string, next: Partitioning | undefined): Flow<void> {
+  const size = yield* wait(store.sizeToConvert?.(name));
+  if (size === undefined) return;
+  const copies = next?.by.length === 0 ? next.count : 1;
+  const [rows, mebibytes] = [copies * size.rows, Math.ceil((copies * size.bytes) / 2 ** 20)];
+  if (rows <= CONVERTED_ROWS_MAX && mebibytes <= CONVERTED_MEBIBYTES_MAX) return;
+  throw new KhonsuError(
+    "KHONSU_INVALID_OPTION",
+    `Cannot convert ${JSON.stringify(name)}: that would write ${rows} rows of ${mebibytes} MiB, and the limit ` +
+      `is ${CONVERTED_ROWS_MAX} rows and ${CONVERTED_MEBIBYTES_MAX} MiB. Stop its writers, export it, and ` +
+      "import it into a table with the new partitions",
+  );
 }
 
 /** The part of `alterTable` that concerns the partitions. An option that is left out keeps its value. */

@@ -50,6 +50,8 @@ export interface RuleStore {
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T>;
   /** All rows, in at least one batch. The table must exist. */
   readAll(name: string): MaybePromise<readonly RecordBatch[]>;
+  /** The size of the committed rows, if the store limits what a conversion may rewrite. */
+  sizeToConvert?(name: string): MaybePromise<{ readonly rows: number; readonly bytes: number }> | undefined;
   /** As `Sequences.take`. */
   draw(sequence: Sequence, least: number, count: number): MaybePromise<number>;
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void>;

@@ -2,8 +2,10 @@
 import type { RecordBatch } from "apache-arrow";
 import { concatWidening } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
+import { isPartitionKey, tableOfKey } from "../partition-key.ts";
 import { NO_RULES, rulesIfAny, type TableRules } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
+import { layoutOf } from "../table/partition-layout.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
 import { type Flow, wait } from "./flow.ts";
@@ -107,7 +109,7 @@ export function* rewriteTable(
 
 /**
  * Like `replaceTable`, but it verifies nothing, changes no other table, and keeps the referrers of the
- * target. A marker and each partition are restored separately.
+ * target. A marker is restored first, and then each of its partitions, which get its definition (PT-2).
  */
 export function* restoreTable(
   store: PartitionedStore,
@@ -116,6 +118,8 @@ export function* restoreTable(
   definition: TableDefinition | undefined,
   options: WriteOptions | undefined,
 ): Flow<void> {
+  if (isPartitionKey(name) && definition?.partitioning !== undefined)
+    return yield* store.restoreKey(name, rows, yield* definitionOfMarker(store, name), options);
   const old = yield* tableIn(store, name);
   if (definition === undefined) yield* refuseReferred(store, old);
   const own = definition?.rules ?? NO_RULES;
@@ -124,11 +128,25 @@ export function* restoreTable(
   yield* store.restoreKey(name, rows, definition && { ...definition, rules }, options);
 }
 
-/** Verifies a table after a restore, and lists it among the referrers of its parents. */
-export function* verifyRestored(store: RuleStore, name: string): Flow<void> {
+/** Nothing could read or drop a partition without its marker. */
+function* definitionOfMarker({ stored }: PartitionedStore, partition: string): Flow<TableDefinition> {
+  const name = tableOfKey(partition);
+  const definition = (yield* wait(stored.metadata(name)))?.definition;
+  if (layoutOf(name, definition)?.keys.includes(partition) === true) return definition!;
+  const why = "it was dropped or changed during the restore. Restore it again from the beginning";
+  throw new KhonsuError("KHONSU_INVALID_OPTION", `Cannot restore ${JSON.stringify(name)}: ${why}`);
+}
+
+/**
+ * Verifies a table after a restore, and lists it among the referrers of its parents.
+ *
+ * @param key of the table, or of the one partition whose rows are verified
+ */
+export function* verifyRestored(store: RuleStore, key: string): Flow<void> {
+  const name = tableOfKey(key);
   if ((yield* tableIn(store, name)) === undefined) return;
   const table = yield* checkFit(store, name);
-  if (table.references.length > 0) yield* verifyRows(store, table);
+  if (table.references.length > 0) yield* verifyRows(store, table, table.references, key);
   yield* linkParents(store, name, NO_RULES, table.rules);
 }
 

@@ -32,7 +32,12 @@ import { OpenTable } from "../row-api/open-table.ts";
 import { listWithPartitions } from "../row-api/partitioned-values.ts";
 import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
 import { describeTable } from "../row-api/table-metadata.ts";
-import { type ListOptions, selectionOf, type TableSummary } from "../row-api/table-transfer.ts";
+import {
+  type ListOptions,
+  type StoredKey,
+  selectionOf,
+  type TableSummary,
+} from "../row-api/table-transfer.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
@@ -424,6 +429,13 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
   /** @internal */
   knownRules(key: string): TableRules | undefined {
     return definitionOf(definingValue(this.#state, key))?.rules;
+  }
+
+  /** @internal */
+  *scanStored(options: ScanOptions): Generator<StoredKey, void, undefined> {
+    const state = this.#state;
+    for (const [key, rows] of scan(state, this.#scope, options, (stored) => batchOfContents(stored)))
+      yield [key, rows, rows.numRows === 0 ? ownLayout(state, key) : undefined];
   }
 
   /** @internal */

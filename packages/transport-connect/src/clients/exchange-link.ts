@@ -190,8 +190,12 @@ export class ExchangeLink implements ClientLink {
 
 function toRequest(number: number, { shard, body, timeoutMs }: ClientRequest): Question {
   if (shard === undefined) {
-    return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
+    return create(QuestionSchema, {
+      number,
+      question: { case: "coordinator", value: body },
+      knowsPartitions: true,
+    });
   }
   const value = { shard, request: body, patienceMs: timeoutMs };
-  return create(QuestionSchema, { number, question: { case: "shard", value } });
+  return create(QuestionSchema, { number, question: { case: "shard", value }, knowsPartitions: true });
 }

@@ -27,9 +27,16 @@ import {
 const uint32 = fc.nat({ max: 0xffff_ffff });
 const body = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.constant(new Uint8Array(300).fill(7)));
 
+const knowsPartitions = fc.constant(true);
 const request: fc.Arbitrary<ReceivedRequest & { body: Uint8Array }> = fc.oneof(
-  fc.record({ number: uint32, shard: fc.nat({ max: 70_000 }), body, timeoutMs: uint32 }),
-  fc.record({ number: uint32, shard: fc.constant(undefined), body, timeoutMs: fc.constant(0) }),
+  fc.record({ number: uint32, shard: fc.nat({ max: 70_000 }), body, timeoutMs: uint32, knowsPartitions }),
+  fc.record({
+    number: uint32,
+    shard: fc.constant(undefined),
+    body,
+    timeoutMs: fc.constant(0),
+    knowsPartitions,
+  }),
 );
 
 const failure = fc
@@ -46,9 +53,14 @@ const reply: fc.Arbitrary<ReplyItem> = fc.oneof(
 
 function toMessage({ number, shard, body, timeoutMs }: ReceivedRequest & { body: Uint8Array }) {
   if (shard === undefined)
-    return create(QuestionSchema, { number, question: { case: "coordinator", value: body } });
+    return create(QuestionSchema, {
+      number,
+      question: { case: "coordinator", value: body },
+      knowsPartitions: true,
+    });
   return create(QuestionSchema, {
     number,
+    knowsPartitions: true,
     question: { case: "shard", value: { shard, request: body, patienceMs: timeoutMs } },
   });
 }
@@ -155,7 +167,7 @@ test("fields from a later version are skipped, whatever their type", () => {
     create(SessionRequestSchema, { questions: [{ number: 3 }] }),
   );
   expect(readRequest(Buffer.concat([later, request, later]))).toEqual([
-    { number: 3, shard: undefined, body: undefined, timeoutMs: 0 },
+    { number: 3, shard: undefined, body: undefined, timeoutMs: 0, knowsPartitions: false },
   ]);
   const response = encodeResponse([{ kind: "answer", number: 3, body: Uint8Array.of(9) }]);
   expect(read(Buffer.concat([later, response, later]))).toEqual([

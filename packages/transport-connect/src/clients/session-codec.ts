@@ -18,6 +18,8 @@ export interface ReceivedRequest {
   readonly body: Uint8Array | undefined;
   /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
   readonly timeoutMs: number;
+  /** False for a client of an earlier release. */
+  readonly knowsPartitions: boolean;
 }
 
 /** A reply from a node. */
@@ -64,6 +66,7 @@ export function writeRequest(
     writer.uint(3, timeoutMs);
     writer.end(inner, lengthMax);
   }
+  writer.uint(4, 1);
   writer.end(request, lengthMax);
 }
 
@@ -74,7 +77,7 @@ export function requestInParts(number: number, { shard, body, timeoutMs }: Clien
     shard === undefined
       ? asField(3, [body])
       : asField(2, [integer(1, shard), ...asField(2, [body]), integer(3, timeoutMs)]);
-  return asField(1, [integer(1, number), ...content]);
+  return asField(1, [integer(1, number), ...content, integer(4, 1)]);
 }
 
 /** The parts after the tag and the length that make them one field. */
@@ -109,6 +112,7 @@ export function readRequest(bytes: Uint8Array): ReceivedRequest[] {
 
 function readOneRequest(reader: WireReader): ReceivedRequest {
   let number = 0;
+  let knowsPartitions = false;
   let fields = {
     shard: undefined as number | undefined,
     body: undefined as Uint8Array | undefined,
@@ -118,9 +122,10 @@ function readOneRequest(reader: WireReader): ReceivedRequest {
     if (field === 1) number = uint32(reader);
     else if (field === 2) fields = reader.nested(readShardRequest);
     else if (field === 3) fields = { shard: undefined, body: reader.bytes(), timeoutMs: 0 };
+    else if (field === 4) knowsPartitions = reader.uint() !== 0;
     else reader.skip();
   }
-  return { number, ...fields };
+  return { number, ...fields, knowsPartitions };
 }
 
 function readShardRequest(reader: WireReader) {

@@ -53,3 +53,9 @@ export async function copyWith<R>(
   if (lacksKeys && store.isPartial !== true) process.exitCode = 1;
   return result;
 }
+
+/** BK-6: names the partitions that a copy lacks. The exit status is set as for other missing keys. */
+export function reportIncomplete({ isPartial }: StoreClient, incomplete: readonly string[]): void {
+  for (const text of incomplete) process.stderr.write(`${printable(`MISSING: ${text}`)}\n`);
+  if (incomplete.length > 0 && isPartial !== true) process.exitCode = 1;
+}

@@ -1,5 +1,6 @@
 /** Tells the operator what a copy without a majority lacks, and which commits it has only in part (TX-48). */
 import { UNITS_PER_MILLISECOND, UNKNOWN_AGE_MS, UNKNOWN_AGE_TEXT } from "@khonsu/cluster/time-format";
+import { tableOfKey } from "@khonsu/core/tables";
 import type { RescueReport } from "../store-client.ts";
 
 export function ageText(ageMs: number): string {
@@ -54,7 +55,7 @@ export function shardList(shards: Iterable<number>): string {
 }
 
 function quoted(keys: Iterable<string>): string {
-  return Array.from(keys, (key) => JSON.stringify(key)).join(", ");
+  return Array.from(new Set(Array.from(keys, tableOfKey)), (key) => JSON.stringify(key)).join(", ");
 }
 
 function timeOf(timestamp: number): string {

@@ -1,11 +1,14 @@
 /** Writes the rows of files to one key, in one transaction of any size. */
 
+import { isDeepStrictEqual } from "node:util";
 import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import {
   applyTableChange,
   batchTableOf,
+  checkPartitionColumns,
+  checkPartitionOptions,
   defineOf,
   definitionOf,
   emptyBatchOf,
@@ -13,6 +16,8 @@ import {
   type LoadOptions,
   stageRows,
   type TableDefinition,
+  transferOf,
+  withCount,
 } from "@khonsu/core/tables";
 import { type BatchesInput, batchesInput } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
@@ -85,7 +90,9 @@ export async function loadTable(
 
 interface CheckedRows {
   readonly batches: AsyncIterable<RecordBatch>;
+  /** Without the partitioning, which may depend on the stored table. */
   readonly definition: TableDefinition | undefined;
+  readonly schema: Schema;
 }
 
 /** Reads the first batch, and checks the declared columns against it before anything is sent. */
@@ -100,6 +107,9 @@ async function checked(
   const first: RecordBatch = (await iterator.next()).value;
   const options = tableOptions(how, first.schema);
   const declared = options && applyTableChange(emptyBatchOf(first.schema), defineOf(options), key);
+  const { indexes = [], key: keyColumns = [] } = definitionOf(declared) ?? {};
+  checkPartitionOptions(how.partitionBy, how.partitions);
+  checkPartitionColumns(first.schema, keyColumns, indexes, how.partitionBy ?? []);
   async function* batches(): AsyncGenerator<RecordBatch, void, undefined> {
     try {
       yield first;
@@ -109,7 +119,7 @@ async function checked(
       await iterator.return?.();
     }
   }
-  return { batches: batches(), definition: definitionOf(declared) };
+  return { batches: batches(), definition: definitionOf(declared), schema: first.schema };
 }
 
 function tableOptions(
@@ -134,11 +144,23 @@ async function storedSchema(store: StoreClient, key: string, how: LoadHow): Prom
 async function commit(
   store: StoreClient,
   key: string,
-  { batches, definition }: CheckedRows,
+  { batches, definition: declared, schema }: CheckedRows,
   table: Schema | undefined,
   how: LoadHow,
 ): Promise<Loaded> {
   const adds = how.append ? "append" : how.upsert ? "upsert" : undefined;
+  const definition =
+    declared && adds === undefined ? await withPartitioning(store, key, declared, schema, how) : declared;
+  const { partitionBy, partitions } = how;
+  // The rows are divided as they are sent, so the table needs its partitions before that.
+  if (adds !== undefined && partitionBy !== undefined)
+    await store.transact(async (tx) =>
+      tx.defineTable(key, {
+        ...tableOptions(how, await newColumns(tx, key, schema))!,
+        partitionBy,
+        partitions,
+      }),
+    );
   const options: LoadOptions = {
     mode: adds ?? (definition === undefined ? "write" : "replace"),
     definition,
@@ -146,7 +168,14 @@ async function commit(
     ...(how.ifAbsent && { ifAbsent: true }),
     ...(how.ifVersion !== undefined && { ifVersion: how.ifVersion as CommitTimestamp }),
   };
-  const rows = await stageRows(store, key, checkingText(batches, table), undefined, options.mode);
+  const rows = await stageRows(
+    store,
+    key,
+    checkingText(batches, table),
+    undefined,
+    options.mode,
+    adds === undefined ? definition : undefined,
+  );
   let committed = 0 as CommitTimestamp;
   const write = async (tx: TransactionContext) => {
     if (adds !== undefined && how.primaryKey !== undefined)
@@ -162,6 +191,24 @@ async function commit(
     await rows.drop();
   }
   return { rows: rows.numRows, committed };
+}
+
+/** A table that is replaced keeps its partitions if it keeps its key, unless the flags name others. */
+async function withPartitioning(
+  store: StoreClient,
+  key: string,
+  definition: TableDefinition,
+  schema: Schema,
+  { partitionBy, partitions }: TableFlags,
+): Promise<TableDefinition> {
+  const list = (tx: TransactionContext) =>
+    transferOf(tx).listTables({ key, bytesMin: Number.POSITIVE_INFINITY });
+  const stored = (await store.transact(list, { readOnly: true }))[0]?.definition;
+  const kept = isDeepStrictEqual(stored?.key, definition.key) ? stored?.partitioning : undefined;
+  const by = partitionBy ?? kept?.by;
+  if (by === undefined) return definition;
+  checkPartitionColumns(schema, definition.key, definition.indexes, by);
+  return { ...definition, partitioning: withCount({ by, count: partitions ?? kept?.count }) };
 }
 
 /** Declaring the others again would make them optional or required, as they are in the file. */

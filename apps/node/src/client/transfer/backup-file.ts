@@ -5,8 +5,8 @@
 
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { type BackupManifest, verifyBackup } from "@khonsu/cluster";
-import { type BackupValue, readValues } from "@khonsu/cluster/internal";
+import type { BackupManifest } from "@khonsu/cluster";
+import { type BackupSurvey, type BackupValue, readValues, surveyBackup } from "@khonsu/cluster/internal";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
 
@@ -36,9 +36,9 @@ export async function* readBackup(
  * @throws FileError `KHONSU_FILE_FAILED`; `KHONSU_FILE_INVALID` if the file is not a backup, is damaged or
  * incomplete, or has a newer format version
  */
-export async function checkBackup(path: string): Promise<BackupManifest> {
+export async function checkBackup(path: string): Promise<BackupSurvey> {
   try {
-    return await verifyBackup(opened(path));
+    return await surveyBackup(opened(path));
   } catch (error) {
     throw asFileError(path, error);
   }

@@ -1,9 +1,22 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
 import { backupFrames } from "@khonsu/cluster";
-import { jobTablesLast, restoreValues, tablesToBackUp, verifyRestore } from "@khonsu/cluster/internal";
+import {
+  completePartitions,
+  incompleteTables,
+  jobTablesLast,
+  keysToBackUp,
+  lacksRows,
+  missingPartitionsText,
+  type PartitionedTable,
+  partitionedTables,
+  restoreValues,
+  tablesToBackUp,
+  verifyRestore,
+} from "@khonsu/cluster/internal";
 import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { isPartitionKey, partitionNameOf, tableOfKey } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
@@ -28,6 +41,8 @@ export async function backUp(store: StoreClient, path: string, progress: Progres
       temporary,
       write: async (tx, counts) => {
         const options = { madeAtMs: Date.now(), tables: await tablesToBackUp(tx) };
+        const partitioned = [...partitionedTables(options.tables).values()];
+        counts.incomplete = partitioned.filter(lacksRows).map(missingPartitionsText);
         await writeFile(temporary, backupFrames(entriesOf(tx, counts, phase), options));
       },
       finish: () => renameDurably(temporary, path),
@@ -42,22 +57,38 @@ async function* entriesOf(
   exported: Counts,
   phase: Phase,
 ): AsyncGenerator<readonly [string, RecordBatch]> {
-  for await (const [key, batch] of tx.scan()) {
-    exported.keys++;
-    exported.rows += batch.numRows;
+  const rowsOf = rowCounter();
+  const partitioned = new Set<string>();
+  for await (const [key, batch] of keysToBackUp(tx)) {
+    const name = tableOfKey(key);
+    if (!partitioned.has(name)) exported.keys++;
+    if (isPartitionKey(key)) partitioned.add(name);
+    exported.rows += rowsOf(key, batch.numRows);
     phase.update(exported.keys);
     yield [key, batch];
   }
+}
+
+/** Returns how many of a key's rows are reported. Of a copied table, only the first copy counts. */
+function rowCounter(): (key: string, rows: number) => number {
+  const copied = new Set<string>();
+  return (key, rows) => {
+    const name = partitionNameOf(key);
+    if (name?.isCopy !== true) return rows;
+    if (copied.has(name.table)) return 0;
+    copied.add(name.table);
+    return rows;
+  };
 }
 
 /** @throws FileError, before anything is written, if the file is damaged; otherwise as `importParts` */
 export async function restore(
   store: StoreClient,
   path: string,
-  options: { readonly exists: "fail" | "replace"; readonly restart?: true },
+  options: { readonly exists: "fail" | "replace"; readonly restart?: true; readonly fillMissing?: true },
   progress: Progress,
 ): Promise<Imported> {
-  const manifest = await checkBackup(path);
+  const { manifest, partitioned } = await checkBackup(path);
   const { digest, bytes, snapshot } = manifest;
   // Earlier releases split a backup into different parts, so their progress records must not match.
   const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-tables`;
@@ -72,7 +103,15 @@ export async function restore(
     read += size;
     phase.update(read);
   };
+  const rowsOf = rowCounter();
+  const byTable = (rows: ReadonlyMap<string, number>): Map<string, number> => {
+    const sums = new Map<string, number>();
+    for (const [key, count] of rows)
+      sums.set(tableOfKey(key), (sums.get(tableOfKey(key)) ?? 0) + rowsOf(key, count));
+    return sums;
+  };
   let declared: ReadonlySet<string>;
+  let incomplete: readonly PartitionedTable[];
   try {
     await run.begin();
     const values = jobTablesLast((isFirstPass) =>
@@ -81,19 +120,23 @@ export async function restore(
     declared = await restoreValues(values, {
       store,
       keysMax: PART_KEYS,
+      partitioned,
       howToWrite: (definition) =>
         options.exists === "replace"
           ? { mode: "replace", definition }
           : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true },
       isNextPartDone: () => run.isNextPartDone,
-      commit: ({ rows, write }) => run.addWhole(rows, write),
+      commit: ({ rows, write }) => run.addWhole(byTable(rows), write),
     });
+    incomplete = await completePartitions(store, partitioned, options.fillMissing === true);
     await run.end();
   } catch (error) {
     throw run.explain(error);
   } finally {
     phase.end();
   }
+  if (incomplete.length > 0)
+    throw incompleteTables(incomplete, "this one with --exists replace --fill-missing");
   await verifyRestore(store, declared);
   return run.result;
 }

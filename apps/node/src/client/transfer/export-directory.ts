@@ -10,6 +10,7 @@ import { createReadStream } from "node:fs";
 import { appendFile, mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
+import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
@@ -18,12 +19,15 @@ import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
 import { toScanOptions } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
+import { batchesOfTable, type FoundTable, findTables } from "./table-batches.ts";
 import type { Exported } from "./write-snapshot.ts";
 
 interface Entry {
   readonly key: string;
   readonly file: string;
   readonly rows: number;
+  /** Its file has a batch for each partition, and may not fit into memory. */
+  readonly isPartitioned?: true;
 }
 
 /** The first line of the list: the selection of the export. */
@@ -54,21 +58,54 @@ export async function exportToDirectory(
   let last = entries.at(-1)?.key;
   let { length: keys } = entries;
   let rows = entries.reduce((sum, entry) => sum + entry.rows, 0);
+  const incomplete: string[] = [];
   for (;;) {
     const found = await readKeys(store, selection, last);
-    for (const [key, batch] of found) {
-      const file = `${String(keys).padStart(8, "0")}.arrow`;
-      await writeBatches(join(directory, file), [batch]);
-      await addEntry(directory, { key, file, rows: batch.numRows });
-      keys++;
-      rows += batch.numRows;
+    for (const table of found) {
+      const { key, layout } = table;
       last = key;
+      const file = `${String(keys).padStart(8, "0")}.arrow`;
+      const written = await writeTable(store, table, join(directory, file));
+      if (written === undefined) continue;
+      await addEntry(directory, { key, file, rows: written.rows, ...(layout && { isPartitioned: true }) });
+      keys++;
+      rows += written.rows;
+      incomplete.push(...written.incomplete);
       phase.update(keys);
     }
     if (found.length < KEYS_A_TIME) break;
   }
   phase.end();
-  return { rows, keys };
+  return { rows, keys, incomplete };
+}
+
+/** A partitioned table is read at a snapshot of its own. Undefined if it has been dropped by then. */
+async function writeTable(
+  store: StoreClient,
+  found: FoundTable,
+  path: string,
+): Promise<Omit<Exported, "keys"> | undefined> {
+  const { key, layout, rows } = found;
+  if (layout === undefined) {
+    await writeBatches(path, [rows]);
+    return { rows: rows.numRows, incomplete: [] };
+  }
+  const write = async (tx: TransactionContext) => {
+    const written = { rows: 0, incomplete: [] as string[] };
+    async function* batches(table: FoundTable): AsyncGenerator<RecordBatch> {
+      for await (const batch of batchesOfTable(tx, table, (text) => written.incomplete.push(text))) {
+        written.rows += batch.numRows;
+        yield batch;
+      }
+    }
+    for await (const table of findTables(tx, { from: key, to: `${key}\0` }, store.isPartial === true)) {
+      await writeBatches(path, batches(table));
+      return written;
+    }
+    return undefined;
+  };
+  await store.settled?.();
+  return store.transact(write, { readOnly: true, consistency: "snapshot" });
 }
 
 /** The next keys after `last`, with their rows. */
@@ -76,7 +113,7 @@ function readKeys(
   store: StoreClient,
   selection: Head["selection"],
   last: string | undefined,
-): Promise<[string, RecordBatch][]> {
+): Promise<FoundTable[]> {
   const range =
     last === undefined ? selection : { from: `${last}\0`, to: selection.to ?? endOf(selection.prefix) };
   const options = toScanOptions({
@@ -85,8 +122,9 @@ function readKeys(
   } as Parameters<typeof toScanOptions>[0]);
   return store.transact(
     async (tx) => {
-      const found: [string, RecordBatch][] = [];
-      for await (const [key, batch] of tx.scan(options)) found.push([key, batch]);
+      const found: FoundTable[] = [];
+      for await (const table of findTables(tx, options, store.isPartial === true))
+        if (found.push(table) === KEYS_A_TIME) break;
       return found;
     },
     { readOnly: true },
@@ -178,7 +216,7 @@ export async function listOfExport(path: string): Promise<string | undefined> {
 }
 
 /**
- * The keys of an exported directory with their rows, one at a time.
+ * The keys of an exported directory with their rows, one key or partition at a time.
  *
  * @param prefix replaces the prefix by which the keys were exported. If they were selected in another way, it
  *   is added in front.
@@ -189,9 +227,13 @@ export async function* readExported(
 ): AsyncGenerator<ReadonlyMap<string, RecordBatch>, void, undefined> {
   const { head, entries } = await readList(directory);
   const before = head.selection.prefix ?? "";
-  for (const { key, file } of entries) {
+  for (const { key, file, isPartitioned } of entries) {
+    const target = `${prefix}${key.slice(before.length)}`;
     const batches: RecordBatch[] = [];
-    for await (const batch of readBatches(join(directory, file))) batches.push(batch);
-    yield new Map([[`${prefix}${key.slice(before.length)}`, concatWidening(batches)]]);
+    for await (const batch of readBatches(join(directory, file))) {
+      if (isPartitioned) yield new Map([[target, batch]]);
+      else batches.push(batch);
+    }
+    if (!isPartitioned) yield new Map([[target, concatWidening(batches)]]);
   }
 }

@@ -16,6 +16,7 @@ import { CommandError } from "../../failure.ts";
 import type { Phase, Progress } from "../../progress.ts";
 import { toScanOptions, withKey } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
+import { batchesOfTable, type FoundTable, findTables } from "./table-batches.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";
 
 type Options = Pick<
@@ -48,7 +49,14 @@ export async function exportToFile(
       temporary,
       write: (tx, counts) =>
         withCommonMetadata(
-          () => batchesOf(tx, options, counts, phase),
+          () =>
+            batchesOf(
+              findTables(tx, toScanOptions(options), store.isPartial === true),
+              tx,
+              options,
+              counts,
+              phase,
+            ),
           (batches) => writeBatches(temporary, batches, { format, delimiter, escapesFormulas, compression }),
         ),
       finish: () => {
@@ -85,19 +93,24 @@ async function withCommonMetadata(
 }
 
 async function* batchesOf(
+  tables: AsyncIterable<FoundTable>,
   tx: TransactionContext,
   options: Options,
   exported: Counts,
   phase: Phase,
 ): AsyncGenerator<RecordBatch> {
-  Object.assign(exported, { keys: 0, rows: 0 });
+  Object.assign(exported, { keys: 0, rows: 0, incomplete: [] });
+  const onIncomplete = (text: string) => (exported.incomplete = [...exported.incomplete, text]);
   const wantsSystemTables = (options.prefix ?? options.from ?? "").includes("khonsu.");
-  for await (const [key, batch] of tx.scan(toScanOptions(options))) {
+  for await (const table of tables) {
+    const { key } = table;
     if (!wantsSystemTables && isSystemTable(key)) continue;
     exported.keys++;
-    exported.rows += batch.numRows;
     phase.update(exported.keys);
-    yield options.withKeys ? withKey(key, batch) : batch;
+    for await (const batch of batchesOfTable(tx, table, onIncomplete)) {
+      exported.rows += batch.numRows;
+      yield options.withKeys ? withKey(key, batch) : batch;
+    }
   }
   if (exported.keys === 0)
     throw new CommandError("There is nothing to export: no key is selected", { code: "KHONSU_KEY_ABSENT" });

@@ -13,6 +13,8 @@ import type { StoreClient } from "../store-client.ts";
 export interface Exported {
   readonly rows: number;
   readonly keys: number;
+  /** For each table of which only some partitions were found, a text that names the others. */
+  readonly incomplete: readonly string[];
 }
 
 /** The counts so far, updated while the file is written. */
@@ -33,7 +35,7 @@ export async function writeSnapshot(
   store: StoreClient,
   { path, temporary, write, finish }: SnapshotFile,
 ): Promise<Exported> {
-  const counts = { rows: 0, keys: 0 };
+  const counts: Counts = { rows: 0, keys: 0, incomplete: [] };
   // `force` does not cover a path that cannot be reached.
   const remove = atEnd(() => existsSync(temporary) && rmSync(temporary));
   try {
@@ -42,7 +44,7 @@ export async function writeSnapshot(
     await store.settled?.();
     await store.transact(
       async (tx) => {
-        Object.assign(counts, { rows: 0, keys: 0 });
+        Object.assign(counts, { rows: 0, keys: 0, incomplete: [] });
         await write(tx, counts);
       },
       { readOnly: true, consistency: "snapshot" },

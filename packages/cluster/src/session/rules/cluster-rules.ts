@@ -11,17 +11,19 @@ import {
   type IndexRange,
   layoutOf,
   type OwnCommit,
+  PARTITION_PREFIX,
   type PartitionLayout,
   type RuledTable,
   type RuleStore,
   Sequences,
   type StoredTables,
+  selectionOf,
   type TableAccess,
   type TableChange,
   type TableDefinition,
   type TableMetadata,
 } from "@khonsu/core/tables";
-import type { ConflictPolicy } from "@khonsu/core/transactions";
+import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
 import { chunksOf } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
@@ -30,7 +32,9 @@ import { hashOfRules } from "../../shard/tables/rule-guards.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { spreadTable } from "../partitions/open-partition.ts";
+import { needsUpgrade } from "../reported-versions.ts";
 import { addRows } from "../tables/added-rows.ts";
+import { committedTables } from "../tables/list-tables.ts";
 import { localTable } from "../tables/local-table.ts";
 import { ownMetadata } from "../tables/own-metadata.ts";
 import { prepareDefinition, requireDefinitions } from "../tables/own-tables.ts";
@@ -170,6 +174,17 @@ export class ClusterRuleStore implements StoredTables {
     return chunksOf(value);
   }
 
+  async sizeToConvert(name: string): Promise<{ readonly rows: number; readonly bytes: number }> {
+    const layout = this.layoutOf(name);
+    const isWhole = layout === undefined || layout.isCopied;
+    const selection = isWhole
+      ? { key: layout?.keys[0] ?? name }
+      : { prefix: `${PARTITION_PREFIX}${name}\u0000` };
+    const stored = await committedTables(this.#state, scanPlan(selectionOf(selection)).range, 0);
+    const sum = (of: "rows" | "bytes") => stored.reduce((total, each) => total + each[of], 0);
+    return { rows: sum("rows"), bytes: sum("bytes") };
+  }
+
   draw({ id }: { readonly id: string }, least: number, count: number): MaybePromise<number> {
     return sequencesOf(this.#state.host.shards).take(id, least, count, this.#commit);
   }
@@ -201,13 +216,7 @@ export class ClusterRuleStore implements StoredTables {
   }
 
   async requireRules(name: string): Promise<void> {
-    if (!(await this.#state.tables.hasVersion(name, GUARDS_VERSION, true))) {
-      const why = "first upgrade all nodes of the cluster, which have to be reachable once";
-      throw new ClusterError(
-        "KHONSU_STORAGE_FORMAT",
-        `Cannot change the rules or partitions of ${JSON.stringify(name)}: ${why}`,
-      );
-    }
+    if (!(await this.#state.tables.hasVersion(name, GUARDS_VERSION, true))) throw needsUpgrade(name);
     this.#guards.hasMetRules = true;
     this.#guardOf(name);
   }

@@ -10,7 +10,9 @@ import {
   conformGiven,
   encodeDefinition,
   isGuarded,
+  isSamePartitioning,
   type LoadOptions,
+  layoutOf,
   needsRules,
   omittedBy,
   RuledTable,
@@ -19,6 +21,7 @@ import {
   type TransactionRules,
 } from "@khonsu/core/tables";
 import { mergePolicy, upsertPolicy } from "@khonsu/core/transactions";
+import type { SentUpload } from "../uploads/upload.ts";
 
 export type Transact = <T>(body: (tx: TransactionContext) => MaybePromise<T>) => Promise<T>;
 
@@ -44,7 +47,6 @@ export class CheckedUpload {
     if (mode === "replace") return undefined;
     const metadata = await transact((tx) => batchTableOf(tx, key)!.metadata());
     if (!needsRules(metadata, first)) return undefined;
-    if (metadata!.definition!.partitioning !== undefined) return "in memory";
     const table = RuledTable.of(key, metadata!.schema, metadata!.definition!);
     const { referrers } = table.rules;
     const has = (position: number) => first.schema.names.includes(table.schema.names[position]!);
@@ -72,37 +74,40 @@ export class CheckedUpload {
   }
 }
 
-/** As `loadRows`, for uploaded rows. @param empty has their columns */
+/** As `loadRows`, for uploaded rows. @param empty has their columns, and stands for them in each write */
 export async function loadByRules(
   rules: TransactionRules,
   key: string,
   empty: RecordBatch,
-  checked: CheckedUpload | undefined,
+  { checked, sender }: SentUpload,
   { mode = "write", definition, isRestore = false, ...given }: LoadOptions,
 ): Promise<void> {
   const { store } = rules;
   const refuse = (why: string) => refusal(key, why);
   if (mode === "replace") {
-    if (isGuarded(definition) && !isRestore) throw refuse("add the rules and partitions after the rows");
+    if (definition?.rules !== undefined && !isRestore) throw refuse("add the rules after the rows");
+    if (!isSamePartitioning(sender.layout?.partitioning, layoutOf(key, definition)?.partitioning))
+      throw refuse("they were divided for other partitions. Upload them with the mode replace");
     return rules.replaceTable(key, empty, definition, given, isRestore);
   }
   if (mode !== "write" && mode !== "append" && mode !== "upsert") throw refuse(`there is no mode ${mode}`);
   const stored = (await store.metadata(key))?.definition;
   const table = checked?.batches.table;
-  if (isGuarded(stored)) {
+  if (isGuarded(stored) || sender.layout !== undefined) {
     requireSameRules(key, table, stored);
     if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
     rules.oblige(checked!.batches.obligations(true));
   }
   const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
   if (mode === "write") await store.put(key, empty, options);
-  else
-    await store.add(
-      key,
-      empty,
-      (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options),
-      mode === "upsert",
-    );
+  else {
+    const policy = (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options);
+    if (sender.layout === undefined) await store.add(key, empty, policy, mode === "upsert");
+    else {
+      const parts = new Map(Array.from(sender.sent.keys(), (partition) => [partition, empty]));
+      await store.addParts(sender.layout, parts, policy, mode === "upsert");
+    }
+  }
 }
 
 function requireSameRules(
@@ -110,12 +115,17 @@ function requireSameRules(
   checked: RuledTable | undefined,
   stored: TableDefinition | undefined,
 ): void {
-  if (!checked || !stored || encodeDefinition(checked.definition) !== encodeDefinition(stored))
-    refuseUnchecked(key);
+  if (!checked || !stored) refuseUnchecked(key);
+  // Without rules the shards check all but the partition of a row, so an index may have been added.
+  const isSame =
+    (checked.definition.rules ?? stored.rules) === undefined
+      ? isSamePartitioning(checked.definition.partitioning, stored.partitioning)
+      : encodeDefinition(checked.definition) === encodeDefinition(stored);
+  if (!isSame) refuseUnchecked(key);
 }
 
 export function refuseUnchecked(key: string): never {
-  throw refusal(key, "they were not checked by the rules that it has now. Upload them again");
+  throw refusal(key, "they were not checked by the rules and partitions that it has now. Upload them again");
 }
 
 function refusal(key: string, why: string): KhonsuError {

@@ -48,7 +48,7 @@ export async function listTables(
   return tables.sort((a, b) => byCodeUnits(a.key, b.key));
 }
 
-async function committedTables(
+export async function committedTables(
   state: ClusterState,
   range: KeyRange,
   bytesMin: number,

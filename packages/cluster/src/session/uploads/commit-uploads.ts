@@ -6,9 +6,10 @@ import { codeOf } from "@khonsu/core/errors";
 import { ClusterError, type ClusterErrorCode } from "../../errors.ts";
 import { changedRows } from "../../shard/rows-change.ts";
 import type { ShardTransaction, UploadReference } from "../../shard/transaction.ts";
-import { mapPayloads } from "../../shard/uploads/payloads.ts";
+import { mapPayloads, uploadApplyMs } from "../../shard/uploads/payloads.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { type SentRows, takesUploads } from "./upload.ts";
+import type { SentRows } from "./row-sender.ts";
+import { takesUploads } from "./upload.ts";
 import { Uploader } from "./uploader.ts";
 
 type Requests = ReadonlyMap<number, ShardTransaction>;
@@ -77,9 +78,12 @@ export class CommitUploads {
     const applied: [number, ShardTransaction][] = [];
     for (const [shard, request] of requests) applied.push([shard, await this.#applyTo(shard, request)]);
     const proposed = tx.host.clock.next();
+    // UP-11: only a shard that takes guards knows the field. Each one with a partition does.
+    const applyMs = applied.length > 1 ? Math.floor(uploadApplyMs(new Map(applied))) : 0;
     // A transaction that has read nothing takes its snapshot at the commit.
     const timed = (request: ShardTransaction): ShardTransaction => ({
       ...request,
+      ...(applyMs > 0 && request.guards !== undefined && { applyMs }),
       proposed,
       snapshot:
         tx.snapshot === undefined && request.snapshot === request.proposed ? proposed : request.snapshot,

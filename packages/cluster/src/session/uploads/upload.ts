@@ -2,13 +2,14 @@
 
 import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, type LoadOptions, type StagedRows } from "@khonsu/core/tables";
+import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import { versionOfOwner } from "../reported-versions.ts";
 import { CheckedUpload, type Transact } from "../rules/ruled-upload.ts";
 import { featuresOf } from "../shard-features.ts";
-import { Uploader, type UploadHost } from "./uploader.ts";
+import { RowSender } from "./row-sender.ts";
+import type { UploadHost } from "./uploader.ts";
 
 export interface UploadOptions {
   readonly signal?: AbortSignal | undefined;
@@ -19,14 +20,15 @@ export interface UploadOptions {
    * known.
    */
   readonly mode?: LoadOptions["mode"];
+  /** @internal With the mode "replace": the definition that the table will get. */
+  readonly definition?: LoadOptions["definition"];
 }
 
-/** @internal Rows that are stored in a shard. */
-export interface SentRows {
-  readonly uploader: Uploader;
-  readonly parts: number;
-  /** Undefined if the table had no rules. */
-  readonly checked?: CheckedUpload | undefined;
+/** @internal Rows that are stored in shards. */
+export interface SentUpload {
+  readonly sender: RowSender;
+  /** Undefined if the table had neither rules nor partitions, or is going to be replaced. */
+  readonly checked: CheckedUpload | undefined;
 }
 
 /** A transaction of a cluster. */
@@ -41,10 +43,10 @@ export class Upload implements AsyncDisposable, StagedRows {
   /** @internal All rows, or none of them if they were sent. */
   readonly batch: RecordBatch;
   /** @internal */
-  readonly sent: SentRows | undefined;
+  readonly sent: SentUpload | undefined;
 
   /** @internal */
-  constructor(key: string, numRows: number, batch: RecordBatch, sent?: SentRows) {
+  constructor(key: string, numRows: number, batch: RecordBatch, sent?: SentUpload) {
     this.key = key;
     this.numRows = numRows;
     this.batch = batch;
@@ -63,7 +65,7 @@ export class Upload implements AsyncDisposable, StagedRows {
 
   /** Frees the rows in the shard unless they were committed. Never rejects. */
   async drop(): Promise<void> {
-    await this.sent?.uploader.drop();
+    await this.sent?.sender.drop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -76,14 +78,14 @@ export async function uploadRows(
   host: UploadHost,
   key: string,
   batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
-  { signal, inlineBytes = 2 ** 22, mode }: UploadOptions,
+  { signal, inlineBytes = 2 ** 22, mode, definition }: UploadOptions,
   transact: Transact,
 ): Promise<Upload> {
   checkKey(key);
   const waiting: RecordBatch[] = [];
-  let uploader: Uploader | undefined;
+  let sender: RowSender | undefined;
   let schema: Schema | undefined;
-  let [bytes, rows, parts] = [0, 0, 0];
+  let [bytes, rows] = [0, 0];
   let mayUpload = true;
   let checked: CheckedUpload | undefined;
   let sentSchema: Schema | undefined;
@@ -96,7 +98,7 @@ export async function uploadRows(
       assertRowsFit(schema, batch.schema, key);
       waiting.push(batch);
       bytes += batch.data.byteLength + BATCH_BYTES;
-      if (uploader === undefined && mayUpload && bytes > inlineBytes) {
+      if (sender === undefined && mayUpload && bytes > inlineBytes) {
         // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit reports
         // that.
         const rules = (await takesUploads(host, key))
@@ -104,26 +106,27 @@ export async function uploadRows(
           : "in memory";
         if (rules === "in memory") mayUpload = false;
         else checked = rules;
-        if (mayUpload) uploader = await Uploader.begin(host, key, 0);
+        const layout = layoutOf(key, checked?.batches.table.definition ?? definition);
+        if (mayUpload) sender = new RowSender(host, key, layout);
       }
-      if (uploader === undefined) continue;
+      if (sender === undefined) continue;
       for (const given of waiting.splice(0)) {
         const each = checked === undefined ? given : await checked.accept(given);
         sentSchema ??= each.schema;
-        parts += await uploader.addRows(key, each, rows);
+        await sender.add(each);
         rows += each.numRows;
       }
     }
     if (schema === undefined)
       throw new KhonsuError("KHONSU_INVALID_BATCH", "Cannot upload: there is no batch");
-    if (uploader === undefined) {
+    if (sender === undefined) {
       const batch = concatWidening(waiting);
       return new Upload(key, batch.numRows, batch);
     }
-    await uploader.finish();
-    return new Upload(key, rows, emptyBatchOf(sentSchema!), { uploader, parts, checked });
+    await sender.finish();
+    return new Upload(key, rows, emptyBatchOf(sentSchema!), { sender, checked });
   } catch (error) {
-    await uploader?.drop();
+    await sender?.drop();
     throw error;
   }
 }

@@ -91,16 +91,17 @@ export class Uploader {
   }
 
   /**
-   * @param firstRow the position of the batch among all rows of the key, for messages
+   * @param firstRow the position of the batch among all rows of the table, for messages, if it is known
    * @returns the number of parts
    * @throws ClusterError `KHONSU_TRANSACTION_TOO_LARGE` for a row that does not fit into a piece
    */
-  async addRows(key: string, batch: RecordBatch, firstRow: number): Promise<number> {
+  async addRows(key: string, batch: RecordBatch, firstRow: number | undefined): Promise<number> {
     const bytesMax = this.#pieceBytesMax - PART_OVERHEAD_BYTES;
     let count = 0;
     for (const { bytes, start } of encodeParts(batch, 0.875 * this.pieceBytes, this.pieceBytes)) {
       if (bytes.length > bytesMax) {
-        const message = `Cannot write ${JSON.stringify(key)}: row ${firstRow + start + 1} alone takes ${bytes.length} bytes, and limits.messageBytes leaves ${bytesMax} for a row`;
+        const row = firstRow === undefined ? "one row" : `row ${firstRow + start + 1}`;
+        const message = `Cannot write ${JSON.stringify(key)}: ${row} alone takes ${bytes.length} bytes, and limits.messageBytes leaves ${bytesMax} for a row`;
         throw new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message);
       }
       await this.add(bytes);
@@ -119,9 +120,14 @@ export class Uploader {
   }
 
   /** Resolves once the shard has all pieces. */
-  async finish(): Promise<void> {
+  async drain(): Promise<void> {
     await this.#flush();
     await Promise.all(this.#sending.splice(0));
+  }
+
+  /** Like `drain`, after the last part. */
+  async finish(): Promise<void> {
+    await this.drain();
     this.#finishedAt = this.#host.runtime.now();
   }
 

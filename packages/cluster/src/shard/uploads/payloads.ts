@@ -52,3 +52,11 @@ export function uploadApplyMs(requests: ReadonlyMap<number, ShardTransaction>): 
   for (const request of requests.values()) bytes += uploadedBytes(request);
   return bytes / APPLIED_BYTES_PER_MS;
 }
+
+/** If the coordinator and its client both die, the locks of a load stay for at most this long. */
+const GRACE_MAX_MS = 120_000;
+
+/** UP-11: how long a prepared transaction may stay undecided before anyone doubts it, in milliseconds. */
+export function graceMs(prepared: { readonly transaction: ShardTransaction } | undefined): number {
+  return Math.min(prepared?.transaction.applyMs ?? 0, GRACE_MAX_MS);
+}

@@ -52,6 +52,7 @@ type TransactionMessage = {
   readonly rows?: readonly RowsRead[] | undefined;
   readonly uploads?: readonly UploadReference[] | undefined;
   readonly guards?: readonly RuleGuard[] | undefined;
+  readonly applyMs?: number | undefined;
 };
 export type Transaction = ReturnType<typeof hooks.toTransaction>;
 export const Transaction: wire.Codec<Transaction> = {
@@ -70,6 +71,7 @@ export const Transaction: wire.Codec<Transaction> = {
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 11, RowsRead, item);
     for (const item of value.uploads ?? wire.NO_ITEMS) wire.writeNested(writer, 12, UploadReference, item);
     for (const item of value.guards ?? wire.NO_ITEMS) wire.writeNested(writer, 13, RuleGuard, item);
+    if (value.applyMs) writer.presentUint(14, value.applyMs);
   },
   read(reader) {
     let $isolation: TransactionMessage["isolation"] | undefined;
@@ -85,6 +87,7 @@ export const Transaction: wire.Codec<Transaction> = {
     let $rows: TransactionMessage["rows"] | undefined;
     let $uploads: TransactionMessage["uploads"] | undefined;
     let $guards: TransactionMessage["guards"] | undefined;
+    let $applyMs: TransactionMessage["applyMs"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -101,6 +104,7 @@ export const Transaction: wire.Codec<Transaction> = {
         case 11: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(RowsRead.read)); break;
         case 12: $uploads = wire.append($uploads ?? wire.NO_ITEMS, reader.nested(UploadReference.read)); break;
         case 13: $guards = wire.append($guards ?? wire.NO_ITEMS, reader.nested(RuleGuard.read)); break;
+        case 14: seen = wire.once(reader, seen, 8192, "Transaction.applyMs"); $applyMs = (reader.uint32()) || undefined; break;
         default: throw reader.unsupported(`Transaction has field ${field}`);
       }
     }
@@ -108,7 +112,7 @@ export const Transaction: wire.Codec<Transaction> = {
     wire.rising($reads, (item) => item.key, "Transaction.reads");
     wire.rising($writes, (item) => item.key, "Transaction.writes");
     wire.rising($readBack, wire.itself, "Transaction.read_back");
-    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads, guards: $guards };
+    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads, guards: $guards, applyMs: $applyMs };
     return hooks.toTransaction(value);
   },
 };

@@ -24,7 +24,7 @@ type TransactionMessage = Omit<ShardTransaction, "supportsTables"> & { readonly 
 
 export function fromTransaction(transaction: ShardTransaction): TransactionMessage {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = transaction;
-  const { epoch, rows, uploads, guards } = transaction;
+  const { epoch, rows, uploads, guards, applyMs } = transaction;
   const mergeVersion = versionOf(transaction);
   return {
     isolation,
@@ -40,12 +40,13 @@ export function fromTransaction(transaction: ShardTransaction): TransactionMessa
     rows,
     uploads,
     guards,
+    applyMs,
   };
 }
 
 export function toTransaction(message: TransactionMessage): ShardTransaction {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = message;
-  const { mergeVersion, epoch, rows, uploads, guards } = message;
+  const { mergeVersion, epoch, rows, uploads, guards, applyMs } = message;
   if (mergeVersion < MERGE_VERSION || mergeVersion > TABLES_VERSION) throw otherMergeVersion(mergeVersion);
   const request: Mutable<ShardTransaction> = {
     isolation,
@@ -61,6 +62,7 @@ export function toTransaction(message: TransactionMessage): ShardTransaction {
   if (rows !== undefined) request.rows = rows;
   if (uploads !== undefined) request.uploads = uploads;
   if (guards !== undefined) request.guards = guards;
+  if (applyMs !== undefined) request.applyMs = applyMs;
   if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
   checkTransaction(request);
   if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);

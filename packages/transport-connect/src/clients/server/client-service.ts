@@ -191,12 +191,12 @@ export function tooSlow(replyBytesMax: number): TransportError {
   return new TransportError("KHONSU_CLIENT_TOO_SLOW", message);
 }
 
-function toRequested({ number, question }: Question): ReceivedRequest {
+function toRequested({ number, question, knowsPartitions }: Question): ReceivedRequest {
   if (question.case === "shard") {
     const { shard, request, patienceMs } = question.value;
-    return { number, shard, body: request, timeoutMs: patienceMs };
+    return { number, shard, body: request, timeoutMs: patienceMs, knowsPartitions };
   }
-  return { number, shard: undefined, body: question.value, timeoutMs: 0 };
+  return { number, shard: undefined, body: question.value, timeoutMs: 0, knowsPartitions };
 }
 
 function toReply(item: ReplyItem): Reply[] {

@@ -6,6 +6,7 @@ import { create } from "@bufbuild/protobuf";
 import { type ClusterChange, ClusterError, type ClusterTransaction } from "@khonsu/cluster";
 import type { KeySelection, WriteOptions } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { versionOfValue } from "@khonsu/core/tables";
 import { decodeForeign } from "@khonsu/core/values";
 import * as pb from "../../gen/khonsu/client/v1/khonsu_pb.ts";
 import type { ResponseSize } from "./response-size.ts";
@@ -74,7 +75,7 @@ export async function readKey(
   size: ResponseSize,
 ): Promise<pb.GetResponse> {
   const batch = await tx.read(key);
-  const response = create(pb.GetResponseSchema, { version: BigInt((await tx.version(key)) ?? 0) });
+  const response = create(pb.GetResponseSchema, { version: BigInt((await versionOfValue(tx, key)) ?? 0) });
   if (batch !== undefined) response.rows = size.encode(batch);
   return response;
 }

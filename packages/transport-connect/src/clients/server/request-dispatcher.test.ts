@@ -50,6 +50,7 @@ function deskWith(limits: Partial<DispatcherLimits>, given?: ShardAccess) {
       shards,
       coordinator,
       validator,
+      earlierClients: { check: async (_, __, response) => response },
       limits: all,
       held,
       smallBytes: 0,
@@ -65,7 +66,7 @@ test("CL-5: the total bytes of all clients' requests are bounded, but a single r
   const replies: ReplyItem[] = [];
   const call = (number: number) =>
     new Promise<void>((resolve) => {
-      const request = { number, shard: undefined, body: commit(number), timeoutMs: 0 };
+      const request = { number, shard: undefined, body: commit(number), timeoutMs: 0, knowsPartitions: true };
       // Each client has its own account.
       dispatcher
         .openAccount(() => Number.POSITIVE_INFINITY)
@@ -96,6 +97,8 @@ test("SH-23: a node learns the layout that it forwards to a stale reader", async
   const { dispatcher } = deskWith({}, { placement, ask: async () => moved });
   const body = pooledShardRequest({ kind: "reach", since: NONE, cut: [] });
   const account = dispatcher.openAccount(() => Number.POSITIVE_INFINITY);
-  await new Promise((resolve) => account.serve({ number: 1, shard: 0, body, timeoutMs: 0 }, resolve));
+  await new Promise((resolve) =>
+    account.serve({ number: 1, shard: 0, body, timeoutMs: 0, knowsPartitions: true }, resolve),
+  );
   expect(placement.keys.shards).toEqual([0, 1]);
 });

@@ -12,6 +12,7 @@ import {
 import {
   type CoordinatorRequest,
   decodeCoordinatorRequest,
+  type EarlierClients,
   encodeCommitResult,
   pooledShardResponse,
 } from "@khonsu/cluster/internal";
@@ -55,6 +56,7 @@ export interface DispatcherOptions {
   readonly shards: ShardAccess;
   readonly coordinator: CommitCoordinator;
   readonly validator: RequestValidator;
+  readonly earlierClients: Pick<EarlierClients, "check">;
   readonly limits: DispatcherLimits;
   /** Holds large responses for which a client has no room. */
   readonly held: HeldResponses;
@@ -154,7 +156,7 @@ export class RequestDispatcher {
     mine: Account,
     onReply: OnReply,
   ): void {
-    const { validator, shards } = this.#options;
+    const { earlierClients, validator, shards } = this.#options;
     const decoded = decodeShardRequest(body);
     validator.checkShardRequest(shard, decoded);
     // A claim makes writers wait.
@@ -162,9 +164,14 @@ export class RequestDispatcher {
     if (mine.principal !== undefined && isOfWriter) assertMayWrite(mine.principal());
     const kind = isWait(decoded) ? "waits" : "calls";
     this.#enter(kind, body.length, mine);
-    const { timeoutMs } = request;
+    const { knowsPartitions, timeoutMs } = request;
     const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
-    const run = () => shards.ask(shard, decoded, timeout);
+    const run = () => {
+      const asked = shards.ask(shard, decoded, timeout);
+      return knowsPartitions
+        ? asked
+        : asked.then((response) => earlierClients.check(shard, decoded, response));
+    };
     // SH-23: without a majority the directory may never publish the layout that the client will use next.
     const runLearning = async () => {
       const response = await run();
