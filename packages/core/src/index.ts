@@ -125,4 +125,5 @@ export type {
   WriteOptions,
 } from "./transaction/transaction-context.ts";
 export type { TransactionStatus } from "./transaction/transaction-state.ts";
+export type { ChangedPart } from "./watch/watched-keys.ts";
 export type { Change, ChangedRows, CommitEvent, Watch, WatchOptions } from "./watch/watcher.ts";

@@ -69,6 +69,7 @@ export { ownRowType } from "./row-codec/own-row-type.ts";
 export {
   checkPartitionColumns,
   checkPartitionOptions,
+  describePartitioning,
   isSamePartitioning,
   PARTITIONS_DEFAULT,
   withCount,
@@ -153,3 +154,4 @@ export {
   tableOfChunks,
   withDefinition,
 } from "./values/table-writes.ts";
+export { changedPartOf, isWatched, withoutReplaced } from "./watch/watched-keys.ts";

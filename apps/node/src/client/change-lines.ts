@@ -37,14 +37,15 @@ export async function* changeLines(
 
 type Change = WatchEvent["changes"][number];
 
-function jsonLine({ timestamp }: WatchEvent, { key, kind, batch }: Change): string {
+function jsonLine({ timestamp }: WatchEvent, { key, kind, batch, partition, partitions }: Change): string {
   const rows = batch === undefined ? null : [...rowsOf(batch)];
-  return `${toJson({ timestamp, kind, key, rows })}\n`;
+  return `${toJson({ timestamp, kind, key, ...(partition !== undefined && { partition, partitions: partitions! }), rows })}\n`;
 }
 
-function textLine({ timestamp }: WatchEvent, { key, kind, batch }: Change): string {
+function textLine({ timestamp }: WatchEvent, { key, kind, batch, partition, partitions }: Change): string {
+  const part = partition === undefined ? "" : `  partition ${partition} of ${partitions}`;
   const what = kind === "put" ? colors.green("put   ") : colors.red("delete");
   const rows =
     batch === undefined ? "" : colors.dim(`  ${batch.numRows} ${batch.numRows === 1 ? "row" : "rows"}`);
-  return `${timestamp}  ${what}  ${printable(key)}${rows}\n`;
+  return `${timestamp}  ${what}  ${printable(key)}${part}${rows}\n`;
 }

@@ -7,6 +7,7 @@ import { rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { type CommitTimestamp, Khonsu, type ScanOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { changedPartOf, transferOf, withoutReplaced } from "@khonsu/core/tables";
 import { LevelStorage } from "@khonsu/storage-level";
 import { checkPresent } from "./embedded-store.ts";
 import type { ClientWatchOptions, WatchEvent } from "./store-client.ts";
@@ -18,7 +19,14 @@ const SHARE_OF_TIME = 0.2;
 
 interface Contents {
   readonly at: CommitTimestamp;
-  readonly keys: ReadonlyMap<string, { readonly version: CommitTimestamp; readonly batch: RecordBatch }>;
+  /** By the keys as they are stored. */
+  readonly keys: ReadonlyMap<string, Stored>;
+}
+
+interface Stored {
+  /** Undefined for the key of a partitioned table, which has neither rows nor a version (PT-9). */
+  readonly version: CommitTimestamp | undefined;
+  readonly batch: RecordBatch;
 }
 
 /**
@@ -54,9 +62,14 @@ async function look(directory: string, selection: Selection): Promise<Contents |
   try {
     await using db = await Khonsu.open({ storage: await LevelStorage.open(copy) });
     using tx = db.begin({ readOnly: true });
-    const keys = new Map<string, { version: CommitTimestamp; batch: RecordBatch }>();
-    for (const [key, batch] of tx.scan(toScan(selection)))
-      keys.set(key, { version: tx.version(key)!, batch });
+    const keys = new Map<string, Stored>();
+    for await (const [key, batch, layout] of transferOf(tx).scanStored(toScan(selection))) {
+      keys.set(key, { version: layout === undefined ? tx.version(key) : undefined, batch });
+      for (const each of layout?.keys.slice(0, layout.isCopied ? 1 : undefined) ?? []) {
+        // A restore that has not ended leaves some out.
+        if (tx.has(each)) keys.set(each, { version: tx.version(each), batch: tx.read(each)! });
+      }
+    }
     return { at: db.stats().lastCommit, keys };
   } finally {
     await rm(copy, { recursive: true });
@@ -81,8 +94,17 @@ function changesBetween(
   const add = (timestamp: CommitTimestamp, change: WatchEvent["changes"][number]) =>
     changes.set(timestamp, [...(changes.get(timestamp) ?? []), change]);
   const from = before?.at ?? since ?? at;
-  for (const [key, { version, batch }] of keys) if (version > from) add(version, { key, kind: "put", batch });
-  for (const key of before?.keys.keys() ?? [])
-    if (!keys.has(key)) add(at, { key, kind: "delete", batch: undefined });
+  for (const [key, { version, batch }] of keys) {
+    const old = before?.keys.get(key);
+    const isNewMarker = before !== undefined && (old === undefined || old.version !== undefined);
+    if (version === undefined ? isNewMarker : version > from)
+      add(version ?? at, { ...changedPartOf(key), kind: "put", batch });
+  }
+  const written = [...changes.values()].flat();
+  const deleted = [...(before?.keys.keys() ?? [])]
+    .filter((key) => !keys.has(key))
+    .map((key) => ({ ...changedPartOf(key), kind: "delete" as const, batch: undefined }));
+  for (const change of withoutReplaced([...written, ...deleted]))
+    if (change.kind === "delete") add(at, change);
   return [...changes].sort(([a], [b]) => a - b).map(([timestamp, changes]) => ({ timestamp, changes }));
 }

@@ -4,6 +4,7 @@
  */
 import type { ClusterTransaction } from "@khonsu/cluster";
 import type {
+  ChangedPart,
   CommitTimestamp,
   IsolationLevel,
   KeySelection,
@@ -36,11 +37,10 @@ export interface ClientTransactOptions {
 /** The changes of one commit to the watched keys. In a cluster an event has the changes in one shard. */
 export interface WatchEvent {
   readonly timestamp: CommitTimestamp;
-  readonly changes: readonly {
-    readonly key: string;
+  readonly changes: readonly (ChangedPart & {
     readonly kind: "put" | "delete";
     readonly batch: RecordBatch | undefined;
-  }[];
+  })[];
 }
 
 export type ClientWatchOptions = KeySelection & {

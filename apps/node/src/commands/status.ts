@@ -15,7 +15,7 @@ export function statusCommand(): Command {
       "Shows the nodes of a cluster and its shards, with their leaders and lag. The exit status is 1 unless every node is ready.",
     )
     .option("--json", "print the status of each node as a JSON array")
-    .option("--all", "list all shards, even if there are many")
+    .option("--all", "list all shards and partitions, even if there are many")
     .option("--watch [seconds]", "refresh until interrupted (default: every 2 seconds)", wholeNumber(1, 3600))
     .action(status);
   return withNodes(command);

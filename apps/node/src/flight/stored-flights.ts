@@ -5,7 +5,7 @@
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { type RecordBatch, Table } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
-import { orEmpty } from "@khonsu/core/tables";
+import { batchTableOf, layoutOf, orEmpty, type TableSummary } from "@khonsu/core/tables";
 import { assertSchemaFits } from "@khonsu/core/values";
 import { checkingText } from "@khonsu/files/values";
 import {
@@ -20,6 +20,7 @@ import {
 } from "@khonsu/flight";
 import { storedColumns } from "../client/tables/stored-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
+import { partitionedTable, partitionRows, scanTables, schemaOfPartitions } from "./partitioned-rows.ts";
 
 export interface StoredFlightsOptions {
   /** Opens a session, whose transactions see all earlier commits. */
@@ -28,6 +29,12 @@ export interface StoredFlightsOptions {
   readonly transactionBytesMax: number;
   /** Additional actions of the node. */
   readonly actions?: readonly FlightAction[];
+}
+
+/** The caller has to end the transaction. */
+interface PartitionedTable {
+  readonly tx: ClusterTransaction;
+  readonly summary: TableSummary;
 }
 
 export class StoredFlights implements FlightSource {
@@ -49,7 +56,11 @@ export class StoredFlights implements FlightSource {
   async find(descriptor: Descriptor): Promise<Flight> {
     const name = keyOf(descriptor);
     const table = await this.#table(name);
-    if (table !== undefined) return { ...flightOf(name, table), descriptor };
+    if (table instanceof Table) return { ...flightOf(name, table), descriptor };
+    if (table !== undefined) {
+      table.tx.rollback();
+      return { ...flightOfPartitions(table.summary), descriptor };
+    }
     const batches = await this.#below(name);
     const first = await batches.next();
     await batches.return();
@@ -60,8 +71,8 @@ export class StoredFlights implements FlightSource {
   async read(ticket: Uint8Array): Promise<Rows> {
     const name = textOf(ticket);
     const table = await this.#table(name);
-    if (table !== undefined) return table;
-    const batches = await this.#below(name);
+    if (table instanceof Table) return table;
+    const batches = table === undefined ? await this.#below(name) : batchesOfPartitions(table);
     const first = await batches.next();
     if (first.done) throw unknown(name);
     return { schema: first.value.schema, batches: withFirst(first.value, batches) };
@@ -70,8 +81,8 @@ export class StoredFlights implements FlightSource {
   /** @param criteria a key prefix */
   async *list(criteria: Uint8Array): AsyncGenerator<Flight, void, undefined> {
     using tx = await this.#snapshot();
-    for await (const [key, batch] of tx.scan({ prefix: textOf(criteria) }))
-      yield flightOf(key, new Table([batch]));
+    for await (const table of scanTables(tx, textOf(criteria)))
+      yield "batch" in table ? flightOf(table.key, new Table([table.batch])) : flightOfPartitions(table);
   }
 
   async write(descriptor: Descriptor, sent: SentRows, call: FlightCall): Promise<undefined> {
@@ -107,8 +118,24 @@ export class StoredFlights implements FlightSource {
     );
   }
 
-  #table(key: string): Promise<Table | undefined> {
-    return this.#options.session().transact((tx) => tx.readTable(key), { readOnly: true });
+  async #table(key: string): Promise<Table | PartitionedTable | undefined> {
+    const read = async (tx: ClusterTransaction) => {
+      const metadata = await batchTableOf(tx, key)!.metadata();
+      return layoutOf(key, metadata?.definition) === undefined ? tx.readTable(key) : "partitioned";
+    };
+    for (;;) {
+      const table = await this.#options.session().transact(read, { readOnly: true });
+      if (table !== "partitioned") return table;
+      const tx = await this.#snapshot();
+      let summary: TableSummary | undefined;
+      try {
+        summary = await partitionedTable(tx, key);
+        // Otherwise it has been dropped or converted since.
+        if (summary !== undefined) return { tx, summary };
+      } finally {
+        if (summary === undefined) tx.rollback();
+      }
+    }
   }
 
   /** The rows of all keys below `name`, in key order, from one snapshot. */
@@ -136,11 +163,18 @@ async function* batchesBelow(
 ): AsyncGenerator<RecordBatch, void, undefined> {
   using tx = transaction;
   let first: RecordBatch | undefined;
-  for await (const [key, batch] of tx.scan({ prefix })) {
-    first ??= batch;
-    assertSchemaFits(first.schema, batch.schema, key);
-    yield batch;
+  for await (const table of scanTables(tx, prefix)) {
+    for await (const batch of "batch" in table ? [table.batch] : partitionRows(tx, table)) {
+      first ??= batch;
+      assertSchemaFits(first.schema, batch.schema, table.key);
+      yield batch;
+    }
   }
+}
+
+async function* batchesOfPartitions(table: PartitionedTable): AsyncGenerator<RecordBatch, void, undefined> {
+  using tx = table.tx;
+  yield* partitionRows(tx, table.summary);
 }
 
 async function* withFirst<T>(first: T, rest: AsyncGenerator<T>): AsyncGenerator<T, void, undefined> {
@@ -159,6 +193,17 @@ function flightOf(key: string, table: Table): Flight {
     schema: table.schema,
     tickets: [ticketOf(key)],
     rows: table.numRows,
+    bytes,
+  };
+}
+
+function flightOfPartitions(table: TableSummary): Flight {
+  const { key, rows, bytes } = table;
+  return {
+    descriptor: descriptorOf(key),
+    schema: schemaOfPartitions(table),
+    tickets: [ticketOf(key)],
+    rows,
     bytes,
   };
 }

@@ -22,6 +22,8 @@ export interface ClusterReport {
   readonly shards: readonly ShardReport[];
   /** The 20 largest tables, largest first. Nodes of earlier releases report none. */
   readonly tables?: readonly TableReport[];
+  /** By table and number, as far as the nodes that respond have them. Absent if there are none. */
+  readonly partitions?: readonly PartitionReport[];
   /** The functions that have been called, by name. Absent if there are none. */
   readonly functions?: readonly FunctionReport[];
   /** The transactions of all nodes that respond. */
@@ -104,13 +106,27 @@ export interface ShardReport {
 
 export interface TableReport {
   readonly name: string;
+  /** For a partitioned table, that of its first partition. */
   readonly shard: number;
+  /**
+   * Only for a partitioned table: how many it has. The rows and bytes of a copied one are those of a copy.
+   */
+  readonly partitions?: number;
   readonly rows: number;
   /** The stored size of its newest version. */
   readonly bytes: number;
   /** Empty unless the table is declared. */
   readonly primaryKey: readonly string[];
   readonly indexes: readonly string[];
+}
+
+export interface PartitionReport extends Pick<TableReport, "bytes" | "rows" | "shard"> {
+  readonly table: string;
+  readonly number: number;
+  /** How many partitions the table has. */
+  readonly count: number;
+  /** Whether it has all rows of a copied table. */
+  readonly isCopy: boolean;
 }
 
 /** The calls that the responding nodes have received since they started. */

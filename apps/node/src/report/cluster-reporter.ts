@@ -69,8 +69,13 @@ export class ClusterReporter {
   #digest(status: NodeStatus): NodeDigest {
     const { functions, machines, traffic } = this.#options;
     const now = traffic.time();
-    const tables = this.#tables.of(machines?.() ?? [], now);
-    return { ...digestOf(status, traffic.slots(), now), tables, functions: functions?.() ?? [] };
+    const { tables, partitions } = this.#tables.of(machines?.() ?? [], now);
+    return {
+      ...digestOf(status, traffic.slots(), now),
+      tables,
+      ...(partitions.length > 0 && { partitions }),
+      functions: functions?.() ?? [],
+    };
   }
 
   async #call(node: number): Promise<NodeResponse> {

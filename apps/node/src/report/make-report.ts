@@ -9,12 +9,11 @@ import type {
   FunctionReport,
   NodeReport,
   ShardReport,
-  TableReport,
   TrafficReport,
 } from "./cluster-report.ts";
-import { largest } from "./largest-tables.ts";
 import type { NodeDigest, NodeResponse } from "./node-digest.ts";
 import { shardReports } from "./shard-reports.ts";
+import { tablesOf } from "./table-reports.ts";
 import { trafficHistory } from "./traffic-history.ts";
 import { verdictOf } from "./verdict.ts";
 
@@ -57,7 +56,7 @@ export function makeReport(
     verdict: verdictOf({ seenBy: status.node, nodes, shards, directoryReplicas, reached, needsMajority }),
     nodes,
     shards,
-    tables: tablesOf(digests, shards),
+    ...tablesOf(digests, shards),
     ...(functions.length > 0 && { functions }),
     transactions: { ...trafficOf(digests), latencyMs },
     history: samples,
@@ -65,15 +64,6 @@ export function makeReport(
     placementVersion: version,
     prefixSeparator,
   };
-}
-
-/** Leaders come first, because followers may lag. */
-function tablesOf(digests: readonly NodeDigest[], shards: readonly ShardReport[]): TableReport[] {
-  const leaders = new Map(shards.map(({ leader, shard }) => [shard, leader]));
-  const all = digests.flatMap(({ node, tables = [] }) =>
-    tables.map((table) => ({ table, isLed: leaders.get(table.shard) === node })),
-  );
-  return largest(all.sort((a, b) => Number(b.isLed) - Number(a.isLed)).map(({ table }) => table));
 }
 
 function reachedBy(

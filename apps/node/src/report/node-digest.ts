@@ -3,7 +3,7 @@
 import type { FunctionDigest } from "../node/metrics/function-metrics.ts";
 import type { TrafficSlot } from "../node/metrics/recent-events.ts";
 import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
-import type { TableReport } from "./cluster-report.ts";
+import type { PartitionReport, TableReport } from "./cluster-report.ts";
 
 type Reported =
   | "node"
@@ -14,6 +14,8 @@ type Reported =
   | "transactions"
   | "storage"
   | "memory";
+
+export type PartitionDigest = PartitionReport & Pick<TableReport, "indexes" | "primaryKey">;
 
 export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings" | "appVersion"> {
   readonly format: 1;
@@ -28,6 +30,8 @@ export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings" | "ap
   readonly shards: readonly (HostedShardStatus & { readonly shard: number })[];
   /** The largest tables in these replicas. */
   readonly tables?: readonly TableReport[];
+  /** All partitions in these replicas. Absent if there are none. */
+  readonly partitions?: readonly PartitionDigest[];
   readonly functions?: readonly FunctionDigest[];
 }
 

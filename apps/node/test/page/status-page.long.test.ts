@@ -183,6 +183,39 @@ test("lists the largest tables with their rows and size, and shows their names a
   expect(opened.complaints).toEqual([]);
 });
 
+test("lists the partitions of each table, and those that no node has reported", async (context) => {
+  const partitions = [0, 1, 3].map((number) => ({
+    table: "<b>sales",
+    number,
+    count: 4,
+    isCopy: false,
+    shard: number,
+    rows: 1000 + number,
+    bytes: 2048,
+  }));
+  const tables = [
+    { name: "<b>sales", shard: 0, partitions: 4, rows: 3004, bytes: 6144, primaryKey: ["a"], indexes: [] },
+  ];
+  report = () => ({ ...sampleReport(300), tables, partitions });
+  await using opened = await open(context);
+  await (await opened.page.waitForSelector("details.partitions summary"))!.click();
+  await waitForText(
+    opened.page,
+    "details.partitions summary",
+    "<b>sales 4 partitions in 3 shards 1 not reported",
+  );
+  const rows = await opened.page.$$eval("details.partitions tbody tr", (all) =>
+    all.map((row) => [...row.querySelectorAll("td")].slice(0, 2).map((each) => each.textContent)),
+  );
+  expect(rows).toEqual([
+    ["0", "1,000"],
+    ["1", "1,001"],
+    ["not reported", "–"],
+    ["3", "1,003"],
+  ]);
+  expect(opened.complaints).toEqual([]);
+});
+
 test("shows only shards with problems on request, and renders strings from nodes and users as text", async (context) => {
   const markup = "<img src=x onerror=alert(1)>";
   report = () =>

@@ -146,6 +146,12 @@ export type ShardRequest =
       readonly toldFrom?: CommitTimestamp | undefined;
       /** Whether the watch can apply every row-level change. Only from `TABLES_VERSION` on. */
       readonly supportsTables?: boolean | undefined;
+      /**
+       * Whether the range includes the partitions of its tables. Only from `WATCHED_PARTITIONS_VERSION` on.
+       */
+      readonly takesPartitions?: boolean | undefined;
+      /** With `takesPartitions`: whether `hasMarkers` also considers the tables that exist at `after`. */
+      readonly seeksMarkers?: boolean | undefined;
     }
   /** The response is sent once something that was read has changed, or after a timeout. */
   | { readonly kind: "awaitChange"; readonly validation: Validation }

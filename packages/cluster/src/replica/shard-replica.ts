@@ -18,7 +18,7 @@ import type {
   ShardResponse,
 } from "../ports/messages.ts";
 import type { LocalValue, Prediction } from "../ports/shard-access.ts";
-import { changesAfter, hasLargeValue } from "../shard/changes.ts";
+import { changesAfter, hasLargeValue, hasMarkersAt } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
 import { ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
@@ -620,25 +620,35 @@ export class ShardReplica {
     epoch,
     toldFrom,
     supportsTables,
+    takesPartitions,
+    seeksMarkers,
   }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
+    const changesFrom = (from: CommitTimestamp) =>
+      changesAfter(log.machine, from, range, epoch, toldFrom, supportsTables, takesPartitions);
+    const markersAt = (upTo: CommitTimestamp): ShardResponse | undefined =>
+      seeksMarkers && hasMarkersAt(log.machine, range, upTo)
+        ? { kind: "changes", commits: [], upTo, hasMarkers: true }
+        : undefined;
     if (after === undefined) {
       // The watch reports no commit that was acknowledged before now, and every commit that begins later.
       await consensus.readBarrier();
       await this.#awaitEpoch(epoch, this.#deadline());
       const refusal = log.machine.migration.refuse(epoch);
-      return refusal?.kind === "moved"
-        ? refusal
-        : { kind: "changes", commits: [], upTo: log.machine.watermark };
+      if (refusal?.kind === "moved") return refusal;
+      const upTo = log.machine.watermark;
+      return markersAt(upTo) ?? { kind: "changes", commits: [], upTo };
     }
     await this.#awaitEpoch(epoch, this.#deadline());
-    let result = changesAfter(log.machine, after, range, epoch, toldFrom, supportsTables);
+    let result = changesFrom(after);
+    const markers = result.kind === "changes" ? markersAt(after) : undefined;
+    if (markers !== undefined) return markers;
     let checked = after;
     const isTelling = () => {
       // TX-28: no further commit can be installed at or below `upTo`, so each commit is examined once.
       if (result.kind === "changes" && result.commits.length === 0) {
         checked = result.upTo;
-        result = changesAfter(log.machine, checked, range, epoch, toldFrom, supportsTables);
+        result = changesFrom(checked);
       }
       return result.kind !== "changes" || result.commits.length > 0;
     };
@@ -656,7 +666,7 @@ export class ShardReplica {
       this.#largeChanges = this.#largeChanges.then(() => pause(runtime, 0));
       await this.#largeChanges;
       // Versions of the earlier result may have been purged meanwhile.
-      result = changesAfter(log.machine, checked, range, epoch, toldFrom, supportsTables);
+      result = changesFrom(checked);
     }
     if (result.kind === "early") throw new Error("The shard does not have its keys yet");
     if (result.kind !== "moved") return result;

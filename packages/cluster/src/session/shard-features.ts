@@ -15,6 +15,7 @@ import {
   SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
   UPLOADS_VERSION,
+  WATCHED_PARTITIONS_VERSION,
 } from "../shard/feature-versions.ts";
 
 export interface ShardFeatures {
@@ -29,6 +30,7 @@ export interface ShardFeatures {
   readonly omittedValues: boolean;
   readonly earlierCommits: boolean;
   readonly partialRecords: boolean;
+  readonly watchedPartitions: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -44,6 +46,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   omittedValues: version >= OMITTED_VALUES_VERSION,
   earlierCommits: version >= EARLIER_COMMITS_VERSION,
   partialRecords: version >= PARTIAL_RECORDS_VERSION,
+  watchedPartitions: version >= WATCHED_PARTITIONS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

@@ -5,7 +5,7 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { RowList } from "@khonsu/core/tables";
+import { isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { TABLES_VERSION } from "./feature-versions.ts";
 import { forEarlierClient } from "./legacy/earlier-watches.ts";
@@ -45,6 +45,8 @@ export type ChangesResult =
        * if these have many bytes.
        */
       readonly upTo: CommitTimestamp;
+      /** Only for a watch that takes partitions: its range has a table whose rows may be in other shards. */
+      readonly hasMarkers?: boolean | undefined;
     }
   | { readonly kind: "snapshot-too-old"; readonly floor: CommitTimestamp }
   | EpochRefusal;
@@ -68,6 +70,7 @@ export function changesAfter(
   epoch?: number,
   toldFrom?: CommitTimestamp,
   supportsTables = false,
+  takesPartitions = false,
 ): ChangesResult {
   const refusal = shard.migration.refuse(epoch);
   if (refusal !== undefined) return refusal;
@@ -76,12 +79,13 @@ export function changesAfter(
   const commits: { readonly timestamp: CommitTimestamp; readonly changes: ChangedKey[] }[] = [];
   let upTo = watermark > after ? watermark : after;
   let bytes = 0;
+  let hasMarkers = false;
   for (const version of versions.installedAfter(after, range)) {
     const { older, timestamp, value } = version;
     if (timestamp > watermark) break;
     // An `ensure` installs the same value again, and deleting an absent key installs nothing. Neither is a
     // change.
-    if (value === older?.value) continue;
+    if (value === older?.value || (!takesPartitions && isPartitionKey(version.key))) continue;
     if (timestamp !== commits.at(-1)?.timestamp) {
       if (bytes >= CHANGES_BYTES) {
         upTo = commits.at(-1)!.timestamp;
@@ -94,9 +98,20 @@ export function changesAfter(
     if (!supportsTables && shard.featureVersion >= TABLES_VERSION) change = forEarlierClient(change, value);
     commits.at(-1)!.changes.push(change);
     bytes += sizeOf(change);
+    hasMarkers ||= takesPartitions && isMarker(version.key, value);
   }
   for (const { changes } of commits) changes.sort((a, b) => byCodeUnits(a.key, b.key));
-  return { kind: "changes", commits, upTo };
+  return { kind: "changes", commits, upTo, ...(hasMarkers && { hasMarkers }) };
+}
+
+/** Whether a table in the range is partitioned at a timestamp, which must not be below the GC threshold. */
+export function hasMarkersAt({ versions }: ShardStateMachine, range: KeyRange, at: CommitTimestamp): boolean {
+  for (const { key } of versions.chainsIn(range)) if (isMarker(key, versions.at(key, at)?.value)) return true;
+  return false;
+}
+
+function isMarker(key: string, value: ShardValue | undefined): boolean {
+  return isTextWithPartitioning(value?.definition) && !isPartitionKey(key);
 }
 
 export function hasLargeValue(result: ChangesResult): boolean {

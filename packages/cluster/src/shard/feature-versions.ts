@@ -81,5 +81,8 @@ export const SAVED_TABLES_VERSION = EARLIER_COMMITS_VERSION;
 /** The feature version from which a table may have rules, and a transaction the guards for them (TB-23). */
 export const GUARDS_VERSION = EARLIER_COMMITS_VERSION;
 
+/** A watch may ask for the partitions of the tables in its range (PT-15). */
+export const WATCHED_PARTITIONS_VERSION = EARLIER_COMMITS_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = EARLIER_COMMITS_VERSION;

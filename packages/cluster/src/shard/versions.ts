@@ -11,9 +11,11 @@ import {
   type KeyCursor,
   type KeyRange,
   MemoryVersionStore,
+  prefixRange,
   Version,
   type VersionChain,
 } from "@khonsu/core/isolation";
+import { isWatched, PARTITION_PREFIX } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
@@ -202,8 +204,8 @@ export class Versions {
   }
 
   /**
-   * The versions in `range` above `timestamp`, oldest first. It examines only the versions installed since,
-   * unless `timestamp` is from before a restart or before keys began to arrive.
+   * The versions above `timestamp` that a watch of `range` reports, oldest first. It examines only the
+   * versions installed since, unless `timestamp` is from before a restart or before keys began to arrive.
    *
    * @param timestamp not below the GC threshold
    */
@@ -211,10 +213,13 @@ export class Versions {
     const recent = this.#recent.after(timestamp);
     if (recent !== undefined) {
       for (const version of recent)
-        if (contains(range, version.key) && this.#isOwn(version.chain)) yield version;
+        if (isWatched(range, version.key) && this.#isOwn(version.chain)) yield version;
       return;
     }
-    const all = [...this.chainsIn(range)].flatMap(({ newest }) => [...commitsAfter(newest, timestamp)]);
+    const chains = new Set([...this.chainsIn(range), ...this.chainsIn(prefixRange(PARTITION_PREFIX))]);
+    const all = [...chains].flatMap(({ key, newest }) =>
+      isWatched(range, key) ? [...commitsAfter(newest, timestamp)] : [],
+    );
     yield* all.sort((a, b) => a.timestamp - b.timestamp);
   }
 

@@ -37,7 +37,9 @@ function withPartitions(table: TableSummary, byKey: ReadonlyMap<string, TableSum
   if (layout === undefined) return table;
   const partitions = layout.keys.flatMap((key, number) => {
     const found = byKey.get(key);
-    return found === undefined ? [] : [{ key, number, rows: found.rows, bytes: found.bytes }];
+    if (found === undefined) return [];
+    const { rows, bytes, schema, shard } = found;
+    return [{ key, number, rows, bytes, schema, shard }];
   });
   const counted = layout.isCopied ? partitions.slice(0, 1) : partitions;
   const sum = (name: "rows" | "bytes") => counted.reduce((total, each) => total + each[name], 0);

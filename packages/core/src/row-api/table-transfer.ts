@@ -21,10 +21,12 @@ export interface TableSummary {
   readonly definition: TableDefinition | undefined;
   /** Only for a partitioned table. The rows and bytes of a copied table are those of one copy. */
   readonly partitions?: readonly PartitionSummary[];
+  /** Only for a committed partition in a cluster. */
+  readonly shard?: number | undefined;
 }
 
 /** @internal */
-export interface PartitionSummary extends Pick<TableSummary, "bytes" | "key" | "rows"> {
+export interface PartitionSummary extends Pick<TableSummary, "bytes" | "key" | "rows" | "schema" | "shard"> {
   readonly number: number;
 }
 

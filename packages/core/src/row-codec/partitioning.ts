@@ -66,7 +66,7 @@ export function isSamePartitioning(a: Partitioning | undefined, b: Partitioning 
   return a.count === b.count && a.by.length === b.by.length && a.by.every((name, i) => name === b.by[i]);
 }
 
-/** For messages, after "it is". */
+/** For messages, after "it is". @internal */
 export function describePartitioning(partitioning: WantedPartitioning | undefined): string {
   if (partitioning === undefined) return "not partitioned";
   const { by, count } = partitioning;

@@ -9,10 +9,12 @@ import { TableView } from "../engine/table-view.ts";
 import { TableCommit } from "../engine/undo/table-history.ts";
 import type { PlainValue } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
-import { contains, type KeyRange } from "../isolation/predicate.ts";
+import type { KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
+import { isPartitionKey } from "../partition-key.ts";
 import { toBatch } from "../values/stored-value.ts";
+import { type ChangedPart, changedPartOf, isWatched, withoutReplaced } from "./watched-keys.ts";
 
 /** A value as of its commit. */
 export type CommittedValue = PlainValue | TableCommit;
@@ -38,8 +40,7 @@ export type WatchOptions = KeySelection & {
 };
 
 /** A commit's change to one key. */
-export interface Change {
-  readonly key: string;
+export interface Change extends ChangedPart {
   readonly kind: "put" | "delete";
   /** The key's rows as of this commit, combined at the first access; undefined after a delete. */
   readonly batch: RecordBatch | undefined;
@@ -101,6 +102,7 @@ class KeyChange implements Change {
 
   constructor(key: string, value: CommittedValue | undefined) {
     this.key = key;
+    if (isPartitionKey(key)) Object.assign(this, changedPartOf(key));
     this.#value = value;
     if (value instanceof TableCommit) value.segment.keepForView();
   }
@@ -130,9 +132,13 @@ class KeyChange implements Change {
 function eventFor(committed: Committed, range: KeyRange): CommitEvent | undefined {
   const changes: Change[] = [];
   committed.keys.forEach((key, index) => {
-    if (contains(range, key)) changes.push(new KeyChange(key, committed.values[index]));
+    if (isWatched(range, key)) changes.push(new KeyChange(key, committed.values[index]));
   });
-  return changes.length === 0 ? undefined : { timestamp: committed.timestamp, changes };
+  if (changes.length === 0) return undefined;
+  return {
+    timestamp: committed.timestamp,
+    changes: changes.length === 1 ? changes : withoutReplaced(changes),
+  };
 }
 
 /** How many commits a burst may add to a full buffer. Those of one row then take about 120 MB. */

@@ -1,8 +1,8 @@
 /** Reads what a statement names as a table: the rows of one key, or of all keys with a prefix. */
 
-import { type CommitTimestamp, isKhonsuError, type MaybePromise } from "@khonsu/core";
+import type { MaybePromise } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { batchTableOf, type PartitionFilter } from "@khonsu/core/tables";
+import { batchTableOf, type PartitionFilter, versionOfValue } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { columnsOf, sameColumns } from "./columns.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
@@ -72,21 +72,12 @@ async function versioned<T>(
   { tx, written }: Snapshot,
   key: string,
   read: () => MaybePromise<T>,
-): Promise<readonly [value: T, version: CommitTimestamp | undefined]> {
+): Promise<readonly [value: T, version: number | undefined]> {
   const table = batchTableOf(tx, key);
   if (written.has(key) || table?.isWritten || table?.layout) return [await read(), undefined];
-  const versionNow = async () => {
-    try {
-      return await tx.version(key);
-    } catch (error) {
-      // The table has turned out to be partitioned, and so has no version (PT-9).
-      if (isKhonsuError(error, "KHONSU_INVALID_OPTION") && table?.layout) return undefined;
-      throw error;
-    }
-  };
-  const version = await versionNow();
+  const version = await versionOfValue(tx, key);
   const value = await read();
-  return version === (await versionNow()) ? [value, version] : [await read(), undefined];
+  return version === (await versionOfValue(tx, key)) ? [value, version] : [await read(), undefined];
 }
 
 async function readKey(snapshot: Snapshot, key: string): Promise<TableValue | undefined> {
@@ -111,7 +102,7 @@ async function readPrefix(snapshot: Snapshot, prefix: string): Promise<TableValu
 }
 
 interface KeyVersion extends KeyRows {
-  readonly version: CommitTimestamp | undefined;
+  readonly version: number | undefined;
 }
 
 async function readKeys(snapshot: Snapshot, prefix: string): Promise<KeyVersion[]> {

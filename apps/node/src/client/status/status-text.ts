@@ -4,17 +4,27 @@ import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
 import colors from "picocolors";
 import { counted } from "../../counted.ts";
-import type { ClusterReport, NodeReport, ShardReport, Verdict } from "../../report/cluster-report.ts";
+import type {
+  ClusterReport,
+  NodeReport,
+  PartitionReport,
+  ShardReport,
+  Verdict,
+} from "../../report/cluster-report.ts";
 
 /** With more shards than this, only those with problems are listed, unless the user asks for all. */
 const SHARDS_MAX = 64;
+/**
+ * With more partitions than this, those of a table in one shard share a line, unless the user asks for all.
+ */
+const PARTITIONS_MAX = 64;
 const LEVELS: Readonly<Record<Exclude<Verdict["level"], "well">, (text: string) => string>> = {
   weakened: colors.yellow,
   stopped: colors.red,
 };
 
 export function statusText(report: ClusterReport, { isAll = false } = {}): string {
-  const { nodes, shards } = report;
+  const { nodes, shards, partitions = [] } = report;
   const troubled = shards.filter(({ troubles }) => troubles.length > 0);
   const listed = isAll || shards.length <= SHARDS_MAX ? shards : troubled;
   const top = [heading(report, troubled.length), ...verdictLines(report.verdict)];
@@ -22,6 +32,9 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
   if (listed.length > 0) parts.push(shardsTable(listed));
   if (listed.length < shards.length)
     parts.push(colors.dim(`${shards.length - listed.length} more shards are healthy; --all lists them`));
+  const isGrouped = !isAll && partitions.length > PARTITIONS_MAX;
+  if (partitions.length > 0) parts.push(partitionsTable(partitions, isGrouped));
+  if (isGrouped) parts.push(colors.dim("--all lists each partition"));
   return `${parts.join("\n\n")}\n`;
 }
 
@@ -93,6 +106,29 @@ function shardsTable(shards: readonly ShardReport[]): string {
     rows,
     [0, 1, 3, 4, 5],
   );
+}
+
+function partitionsTable(partitions: readonly PartitionReport[], isGrouped: boolean): string {
+  const rows = [...Map.groupBy(partitions, ({ table }) => table)].flatMap(([table, own]) => {
+    const { count, isCopy } = own[0]!;
+    const name = `${printable(table)}${isCopy ? colors.dim(" (copies)") : ""}`;
+    const groups = [...Map.groupBy(own, ({ number, shard }) => (isGrouped ? shard : number)).values()];
+    const lines = groups.map((group): Table.Cell[] => {
+      const sum = (field: "rows" | "bytes") => group.reduce((total, each) => total + each[field], 0);
+      const numbers = runsText(group.map(({ number }) => number));
+      return [name, numbers, String(group[0]!.shard), numberText(sum("rows")), bytes(sum("bytes"))];
+    });
+    const missing = [...Array(count).keys()].filter((number) => !own.some((each) => each.number === number));
+    const unknown = [name, runsText(missing), { content: colors.red("not reported"), colSpan: 3 }];
+    return missing.length === 0 ? lines : [...lines, unknown];
+  });
+  return tableOf(["Table", "Partition", "Shard", "Rows", "Size"], rows, [1, 2, 3, 4]);
+}
+
+/** Ascending numbers as "0–3 8". */
+function runsText(numbers: readonly number[]): string {
+  const runs = Map.groupBy(numbers, (number, i) => number - i).values();
+  return Array.from(runs, (run) => (run.length === 1 ? run[0] : `${run[0]}–${run.at(-1)}`)).join(" ");
 }
 
 /** @param numeric the columns that are aligned to the right */

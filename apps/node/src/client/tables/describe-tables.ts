@@ -3,6 +3,7 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   columnsOfCondition,
+  describePartitioning,
   describeTable,
   type ListOptions,
   NO_RULES,
@@ -15,11 +16,11 @@ import { type ConsistencyFlags, readingOptions } from "../../commands/flags/cons
 import { keyAbsent } from "../key-absent.ts";
 import type { StoreClient } from "../store-client.ts";
 
-const TABLES = parseSchema(
-  "table: utf8, rows: int64, bytes: int64, columns: int64, primary_key: utf8, indexes: utf8",
-);
+const TABLES = "table: utf8, rows: int64, bytes: int64, columns: int64, primary_key: utf8, indexes: utf8";
 const COLUMNS = "column: utf8, type: utf8, nullable: bool, primary_key: int64, indexes: utf8";
 const RULES = "default: utf8, references: utf8, checks: utf8, referenced_by: utf8";
+const PARTITIONING = "partitioning: utf8";
+const PARTITIONS = parseSchema("partition: int64, shard: int64, rows: int64, bytes: int64");
 
 export async function tablesOf(
   store: StoreClient,
@@ -34,21 +35,47 @@ export async function tablesOf(
     columns: schema.fields.length,
     primary_key: definition?.key.join(", ") ?? null,
     indexes: definition?.indexes.map(({ name }) => name).join(", ") || null,
+    ...(definition?.partitioning && { partitioning: describePartitioning(definition.partitioning) }),
   }));
-  return batchOfRows(rows, TABLES);
+  const hasPartitions = rows.some((row) => "partitioning" in row);
+  return batchOfRows(rows, parseSchema(hasPartitions ? `${TABLES}, ${PARTITIONING}` : TABLES));
+}
+
+/** @throws KhonsuError `KHONSU_KEY_ABSENT` */
+export async function summaryOfTable(
+  store: StoreClient,
+  key: string,
+  flags: ConsistencyFlags,
+): Promise<TableSummary> {
+  const [table] = await list(store, { key }, flags);
+  if (table === undefined) throw keyAbsent(key);
+  return table;
+}
+
+/**
+ * One row for each partition. A store in a directory has no shards, and a missing partition only a number.
+ */
+export function partitionsOf({ definition, partitions = [] }: TableSummary): RecordBatch {
+  const rows = Array.from({ length: definition?.partitioning?.count ?? 0 }, (_, partition) => {
+    const {
+      shard = null,
+      rows = null,
+      bytes = null,
+    } = partitions.find(({ number }) => number === partition) ?? {};
+    return { partition, shard, rows, bytes };
+  });
+  return batchOfRows(rows, PARTITIONS);
 }
 
 /**
  * One row for each column, with its position in the primary key and the indexes that use it. Only a table
- * with defaults or rules gets the columns for them.
+ * with defaults, rules or partitions gets the columns for them.
  */
 export async function columnsOf(
   store: StoreClient,
-  key: string,
+  table: TableSummary,
   flags: ConsistencyFlags,
 ): Promise<RecordBatch> {
-  const [table] = await list(store, { key }, flags);
-  if (table === undefined) throw keyAbsent(key);
   const description = describeTable({ ...table, keyColumn: undefined }, table.rows);
   const indexes = Object.entries(description.indexes);
   const rows = description.columns.map(({ name, type, nullable }) => ({
@@ -63,11 +90,16 @@ export async function columnsOf(
         .join("; ") || null,
   }));
   const hasDefaults = table.schema.fields.some(({ metadata }) => metadata.has(SQL_DEFAULT));
-  if (table.definition?.rules === undefined && !hasDefaults) return batchOfRows(rows, parseSchema(COLUMNS));
-  const rules = await rulesByColumn(store, table, flags);
+  const hasRules = table.definition?.rules !== undefined || hasDefaults;
+  const rules = hasRules ? await rulesByColumn(store, table, flags) : [];
+  const partitioning = table.definition?.partitioning;
+  // A copied table has no partition columns, so its key stands in for them.
+  const marked = partitioning?.by.length === 0 ? description.key : (partitioning?.by ?? []);
+  const partitioningOf = (column: string) =>
+    marked.includes(column) && { partitioning: describePartitioning(partitioning) };
   return batchOfRows(
-    rows.map((row, i) => ({ ...row, ...rules[i] })),
-    parseSchema(`${COLUMNS}, ${RULES}`),
+    rows.map((row, i) => ({ ...row, ...rules[i], ...partitioningOf(row.column) })),
+    parseSchema([COLUMNS, ...(hasRules ? [RULES] : []), ...(partitioning ? [PARTITIONING] : [])].join(", ")),
   );
 }
 

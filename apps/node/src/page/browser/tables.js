@@ -143,10 +143,36 @@ export function storedTables({ tables = [] }) {
         ${cell("Size", bytes(each.bytes), "number")}
         ${cell("Primary key", each.primaryKey.join(", ") || "–", "long")}
         ${cell("Indexes", each.indexes.join(", ") || "–", "long")}
-        ${cell("Shard", String(each.shard), "number")}
+        ${cell("Shard", each.partitions === undefined ? String(each.shard) : html`<a href="#partitions-title">${each.partitions} partitions</a>`, "number")}
       </tr>`,
     ),
   );
+}
+
+/**
+ * One list for each partitioned table, which the user opens.
+ *
+ * @param {ClusterReport} report
+ */
+export function partitionTables({ partitions = [] }) {
+  return [...new Set(partitions.map((each) => each.table))].map((name) => {
+    const own = partitions.filter((each) => each.table === name);
+    const { count: total = 0, isCopy = false } = own[0] ?? {};
+    const shards = new Set(own.map(({ shard }) => shard)).size;
+    const rows = Array.from({ length: total }, (_, number) => {
+      const found = own.find((each) => each.number === number);
+      return html`<tr role="row">
+        <th role="rowheader" scope="row"><span class="narrow-only">Partition </span>${number}</th>
+        ${cell("Shard", found === undefined ? html`<span class="bad">not reported</span>` : String(found.shard), "number")}
+        ${cell("Rows", found === undefined ? "–" : count(found.rows), "number")}
+        ${cell("Size", found === undefined ? "–" : bytes(found.bytes), "number")}
+      </tr>`;
+    });
+    return html`<details class="partitions">
+      <summary>${name} <span class="faint">${total} ${isCopy ? "copies" : "partitions"} in ${shards} ${shards === 1 ? "shard" : "shards"}</span>${own.length < total ? html` <span class="bad">${total - own.length} not reported</span>` : ""}</summary>
+      ${table("stored", `Table of the partitions of ${name}`, [["Partition"], ["Shard", "number"], ["Rows", "number"], ["Size", "number"]])(rows)}
+    </details>`;
+  });
 }
 
 /** @param {ClusterReport} report */

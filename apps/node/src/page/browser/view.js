@@ -23,7 +23,7 @@ import { conflicts } from "./conflicts.js";
 import { duration, milliseconds, rate } from "./format.js";
 import { navigation } from "./links.js";
 import { ring } from "./ring.js";
-import { badge, functionsTable, nodesTable, shardsTable, storedTables } from "./tables.js";
+import { badge, functionsTable, nodesTable, partitionTables, shardsTable, storedTables } from "./tables.js";
 import { tiles } from "./tiles.js";
 
 const LEVELS = { well: "good", weakened: "warn", stopped: "bad", unreachable: "bad" };
@@ -57,6 +57,7 @@ export function page(view, actions) {
     ${view.problem === undefined ? health(view, actions, colorOf) : ""}
     ${app(report, colorOf)}
     <section class="card" aria-labelledby="tables-title"><h2 id="tables-title">Largest tables</h2>${storedTables(report)}</section>
+    ${report.partitions === undefined ? "" : html`<section class="card" aria-labelledby="partitions-title"><h2 id="partitions-title">Partitions</h2>${partitionTables(report)}</section>`}
     <section class="card" aria-labelledby="conflicts-title"><h2 id="conflicts-title">Refused attempts by kind</h2>${conflicts(report)}</section>
     <footer>
       As node ${report.seenBy} sees it. Khonsu ${report.version} · placement version ${report.placementVersion} ·

@@ -6,6 +6,7 @@ import type { KeyRange } from "@khonsu/core/isolation";
 import {
   decodeDefinition,
   definitionOf,
+  isPartitionKey,
   type ListOptions,
   selectionOf,
   type TableSummary,
@@ -73,6 +74,7 @@ export async function committedTables(
           rows,
           bytes,
           schema,
+          ...(isPartitionKey(key) && { shard: part.shard }),
           definition: definition === undefined ? undefined : decodeDefinition(definition),
         });
       }

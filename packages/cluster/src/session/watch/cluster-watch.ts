@@ -6,21 +6,25 @@
  * A slow consumer needs no buffer. Each shard is polled again when its last response is consumed, and keeps
  * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
-import { type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
+import { type ChangedPart, type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { refuseUnknownBounds } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
+import { changedPartOf, withoutReplaced } from "@khonsu/core/tables";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangedKey, ChangeSet } from "../../shard/changes.ts";
+import { byCodeUnits } from "../../shard/transaction.ts";
 import { partsOf } from "../parts.ts";
-import { type Changes, requestChanges, ShardWatch } from "./shard-watch.ts";
+import { type Changes, featuresFor, requestChanges, ShardWatch } from "./shard-watch.ts";
 import {
+  ALL_KEYS,
   type Cursor,
   cursorsOf,
   positionOf,
   relocated,
+  scopeOf,
   type WatchPosition,
   type WatchStart,
 } from "./watch-position.ts";
@@ -34,8 +38,7 @@ export type ClusterWatchOptions = KeySelection &
 /** `bufferCommits` has no effect here, but programs pass the same options to every kind of store. */
 const WATCH_OPTIONS = ["key", "prefix", "from", "to", "fromTimestamp", "resume", "bufferCommits", "signal"];
 
-export interface ClusterChange {
-  readonly key: string;
+export interface ClusterChange extends ChangedPart {
   readonly kind: "put" | "delete";
   /** The key's rows as of the commit, decoded on demand; undefined after a delete. */
   readonly batch: RecordBatch | undefined;
@@ -62,6 +65,8 @@ export interface ClusterCommitEvent {
 export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, undefined> {
   readonly #access: ShardAccess;
   readonly #range: KeyRange;
+  /** The keys whose shards it follows. */
+  #scope: KeyRange;
   readonly #runtime: Runtime | undefined;
   readonly #shards = new Set<ShardWatch>();
   /** Keys that have moved, and wait for other keys that have the same new owner. */
@@ -90,7 +95,8 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     this.#range = toRange(options);
     refuseUnknownBounds(options, WATCH_OPTIONS);
     this.#runtime = runtime;
-    const cursors = cursorsOf(access.placement, this.#range, options);
+    this.#scope = scopeOf(access.placement, this.#range, options);
+    const cursors = cursorsOf(access.placement, this.#scope, options);
     this.#aborted = whenAborted(options.signal);
     const begun = cursors === undefined ? this.#beginNow() : this.#follow(cursors);
     this.started = Promise.race([this.#aborted.promise, begun]);
@@ -130,13 +136,22 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   async #beginNow(): Promise<void> {
     const range = this.#range;
     for (;;) {
-      const pending = partsOf(this.#access.placement, range).map(async (part) => {
+      const scope = this.#scope;
+      const pending = partsOf(this.#access.placement, scope).map(async (part) => {
         const { epoch, shard } = part;
-        const now = await requestChanges(this.#access, shard, { after: undefined, range, epoch });
+        const { watchedPartitions } = await featuresFor(this.#access, this.#runtime, shard);
+        const partitions = watchedPartitions && { takesPartitions: true, seeksMarkers: scope !== ALL_KEYS };
+        const now = await requestChanges(this.#access, shard, {
+          after: undefined,
+          range,
+          epoch,
+          ...partitions,
+        });
+        if (now?.hasMarkers === true) this.#scope = ALL_KEYS;
         return now && { part, after: now.upTo };
       });
       const cursors = await Promise.all(pending);
-      if (!cursors.every((cursor) => cursor !== undefined)) continue;
+      if (scope !== this.#scope || !cursors.every((cursor) => cursor !== undefined)) continue;
       for (const shard of this.#open(cursors)) {
         this.#shards.add(shard);
         this.#responses.push([shard, { kind: "changes", commits: [], upTo: shard.cursors[0]!.after }]);
@@ -151,7 +166,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     const byShard = Map.groupBy(cursors, ({ part }) => part.shard);
     return Array.from(
       byShard.values(),
-      (own) => new ShardWatch(this.#access, own, this.#range, this.#runtime),
+      (own) => new ShardWatch(this.#access, own, this.#range, this.#runtime, this.#scope !== ALL_KEYS),
     );
   }
 
@@ -166,8 +181,17 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     if (this.#isEnded) return;
     const changes = await shard.next();
     if (changes === undefined) return this.#relocate(shard);
+    if (changes.hasMarkers === true && this.#scope !== ALL_KEYS) return this.#followAll(shard);
     this.#responses.push([shard, changes]);
     this.#wake();
+  }
+
+  /** The only shard has a partitioned table, so all shards are watched from its position on. */
+  #followAll(only: ShardWatch): Promise<void> {
+    const { after } = only.cursors[0]!;
+    this.#scope = ALL_KEYS;
+    this.#shards.delete(only);
+    return this.#follow(partsOf(this.#access.placement, ALL_KEYS).map((part) => ({ part, after })));
   }
 
   /**
@@ -177,7 +201,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
    */
   #relocate(moved: ShardWatch): Promise<void> {
     const { placement } = this.#access;
-    const relocate = (cursor: Cursor) => relocated(placement, this.#range, cursor);
+    const relocate = (cursor: Cursor) => relocated(placement, this.#scope, cursor);
     this.#shards.delete(moved);
     const outdated = [...this.#shards].filter(({ epoch, shard }) => epoch !== placement.keys?.epochOf(shard));
     const incomplete = new Set(
@@ -202,7 +226,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
         for (const commit of changes.commits) {
           const owner = this.#shardOf(shard, commit);
           shard.advance(commit.timestamp);
-          yield { shard: owner, timestamp: commit.timestamp, changes: commit.changes.map(toChange) };
+          yield { shard: owner, timestamp: commit.timestamp, changes: changesOf(commit) };
         }
         shard.advance(changes.upTo);
         this.#poll(shard).catch((error) => this.#fail(error));
@@ -232,9 +256,15 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   }
 }
 
+function changesOf({ changes }: ChangeSet): ClusterChange[] {
+  return withoutReplaced(changes.map(toChange)).sort(
+    (a, b) => byCodeUnits(a.key, b.key) || (a.partition ?? -1) - (b.partition ?? -1),
+  );
+}
+
 function toChange({ key, rows, value }: ChangedKey): ClusterChange {
   return {
-    key,
+    ...changedPartOf(key),
     kind: value === undefined ? "delete" : "put",
     get batch() {
       return value === undefined ? undefined : toBatch(value.decode());

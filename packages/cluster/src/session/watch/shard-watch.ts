@@ -9,10 +9,10 @@ import { ClusterError } from "../../errors.ts";
 import { WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
-import { TABLES_VERSION } from "../../shard/feature-versions.ts";
+import { WATCHED_PARTITIONS_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
 import { versionOfShard } from "../reported-versions.ts";
-import { featuresOf } from "../shard-features.ts";
+import { featuresOf, type ShardFeatures } from "../shard-features.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 
@@ -28,13 +28,18 @@ export class ShardWatch {
   #cursors: readonly Cursor[];
   /** `#tables` has seen every change after this timestamp. */
   #followedFrom: CommitTimestamp;
+  #seeksMarkers: boolean;
 
-  /** @param cursors at least one, all of one shard and epoch */
+  /**
+   * @param cursors at least one, all of one shard and epoch
+   * @param seeksMarkers whether the first response has to tell of the partitioned tables that exist already
+   */
   constructor(
     access: ShardAccess,
     cursors: readonly Cursor[],
     range: KeyRange,
     runtime: Runtime | undefined,
+    seeksMarkers: boolean,
   ) {
     this.shard = cursors[0]!.part.shard;
     this.epoch = cursors[0]!.part.epoch;
@@ -43,6 +48,7 @@ export class ShardWatch {
     this.#range = range;
     this.#runtime = runtime;
     this.#followedFrom = this.#after;
+    this.#seeksMarkers = seeksMarkers;
   }
 
   get cursors(): readonly Cursor[] {
@@ -61,17 +67,22 @@ export class ShardWatch {
 
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
-    const [shards, runtime] = [this.#access, this.#runtime];
-    const request = { wanted: TABLES_VERSION, mayCall: true };
-    const version = (runtime && (await versionOfShard({ shards, runtime }, this.shard, request))) ?? 0;
-    const { rows, tables } = featuresOf(version);
-    let changes = await this.#call(rows ? this.#followedFrom : undefined, tables || undefined);
+    const features = (isExact: boolean) => featuresFor(this.#access, this.#runtime, this.shard, isExact);
+    const { rows, tables, watchedPartitions } = await features(false);
+    let changes = await this.#call(
+      watchedPartitions,
+      rows ? this.#followedFrom : undefined,
+      tables || undefined,
+    );
     if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
       // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
       // response can end at an earlier commit.
-      changes = await this.#call(undefined);
+      changes = await this.#call(watchedPartitions, undefined);
       if (changes !== undefined) this.#followedFrom = changes.upTo;
     }
+    // The shard may have been upgraded since, and the response would then lack the changes of partitions.
+    if (!watchedPartitions && (await features(true)).watchedPartitions) return this.next();
+    if (watchedPartitions) this.#seeksMarkers = false;
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
   }
 
@@ -79,7 +90,11 @@ export class ShardWatch {
     return Math.min(...this.#cursors.map(({ after }) => after)) as CommitTimestamp;
   }
 
-  #call(toldFrom: CommitTimestamp | undefined, supportsTables?: boolean): Promise<Changes | undefined> {
+  #call(
+    takesPartitions: boolean,
+    toldFrom: CommitTimestamp | undefined,
+    supportsTables?: boolean,
+  ): Promise<Changes | undefined> {
     const { epoch, shard } = this;
     return requestChanges(this.#access, shard, {
       after: this.#after,
@@ -87,6 +102,7 @@ export class ShardWatch {
       epoch,
       toldFrom,
       supportsTables,
+      ...(takesPartitions && { takesPartitions, seeksMarkers: this.#seeksMarkers }),
     });
   }
 
@@ -104,6 +120,17 @@ export class ShardWatch {
   }
 }
 
+/** Without a runtime, or a response, they are those of the first release. */
+export async function featuresFor(
+  shards: ShardAccess,
+  runtime: Runtime | undefined,
+  shard: number,
+  isExact = false,
+): Promise<ShardFeatures> {
+  const request = { wanted: WATCHED_PARTITIONS_VERSION, mayCall: true, isExact };
+  return featuresOf((runtime && (await versionOfShard({ shards, runtime }, shard, request))) ?? 0);
+}
+
 interface ChangesRequest {
   /** Undefined: the response has no commits, and its `upTo` is the current timestamp. */
   readonly after: CommitTimestamp | undefined;
@@ -111,6 +138,8 @@ interface ChangesRequest {
   readonly epoch: number | undefined;
   readonly toldFrom?: CommitTimestamp | undefined;
   readonly supportsTables?: boolean | undefined;
+  readonly takesPartitions?: boolean | undefined;
+  readonly seeksMarkers?: boolean | undefined;
 }
 
 /**

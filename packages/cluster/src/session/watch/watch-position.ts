@@ -32,6 +32,25 @@ export interface Cursor {
   readonly origin?: number | undefined;
 }
 
+export const ALL_KEYS: KeyRange = { low: "", high: undefined, isHighIncluded: false };
+
+/**
+ * The keys whose shards a watch follows at first. A range in one shard needs the others only once it has a
+ * partitioned table (PT-15). That may have been so for a position that has them all.
+ */
+export function scopeOf(placement: KeyPlacement, range: KeyRange, { resume }: WatchStart): KeyRange {
+  const { keys, shardCount } = placement;
+  if (keys === undefined ? placement.shardsOf(range).length === shardCount : !hasOneHash(keys, range))
+    return ALL_KEYS;
+  if (resume === undefined) return range;
+  const names = Object.keys(resume);
+  const isComplete =
+    keys === undefined || (keys.migrations.length === 0 && names.every(isShardNumber))
+      ? partsOf(placement, ALL_KEYS).every(({ shard }) => shard in resume)
+      : lengthOf(names.flatMap((name) => spansOf(name, keys))) >= 2 ** 32;
+  return isComplete ? ALL_KEYS : range;
+}
+
 /** Where a watch begins; undefined if it begins now. */
 export function cursorsOf(
   placement: KeyPlacement,

@@ -462,6 +462,8 @@ export type ChangesRequest = {
   readonly epoch?: number | undefined;
   readonly toldFrom?: wire.CommitTimestamp | undefined;
   readonly supportsTables?: boolean | undefined;
+  readonly takesPartitions?: boolean | undefined;
+  readonly seeksMarkers?: boolean | undefined;
 };
 export const ChangesRequest: wire.Codec<ChangesRequest> = {
   write(writer, value) {
@@ -470,6 +472,8 @@ export const ChangesRequest: wire.Codec<ChangesRequest> = {
     if (value.epoch) writer.presentUint(3, value.epoch);
     if (value.toldFrom !== undefined) writer.presentUint(4, value.toldFrom);
     if (value.supportsTables) writer.presentUint(5, value.supportsTables ? 1 : 0);
+    if (value.takesPartitions) writer.presentUint(6, value.takesPartitions ? 1 : 0);
+    if (value.seeksMarkers) writer.presentUint(7, value.seeksMarkers ? 1 : 0);
   },
   read(reader) {
     let $after: ChangesRequest["after"] | undefined;
@@ -477,6 +481,8 @@ export const ChangesRequest: wire.Codec<ChangesRequest> = {
     let $epoch: ChangesRequest["epoch"] | undefined;
     let $toldFrom: ChangesRequest["toldFrom"] | undefined;
     let $supportsTables: ChangesRequest["supportsTables"] | undefined;
+    let $takesPartitions: ChangesRequest["takesPartitions"] | undefined;
+    let $seeksMarkers: ChangesRequest["seeksMarkers"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -485,12 +491,16 @@ export const ChangesRequest: wire.Codec<ChangesRequest> = {
         case 3: seen = wire.once(reader, seen, 4, "ChangesRequest.epoch"); $epoch = (reader.uint32()) || undefined; break;
         case 4: seen = wire.once(reader, seen, 8, "ChangesRequest.toldFrom"); $toldFrom = reader.uint() as wire.CommitTimestamp; break;
         case 5: seen = wire.once(reader, seen, 16, "ChangesRequest.supportsTables"); $supportsTables = (reader.bool()) || undefined; break;
+        case 6: seen = wire.once(reader, seen, 32, "ChangesRequest.takesPartitions"); $takesPartitions = (reader.bool()) || undefined; break;
+        case 7: seen = wire.once(reader, seen, 64, "ChangesRequest.seeksMarkers"); $seeksMarkers = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ChangesRequest has field ${field}`);
       }
     }
     if ($range === undefined) throw reader.malformed("ChangesRequest has no range");
     const value: wire.Mutable<ChangesRequest> = { kind: "changes", after: $after, range: $range, epoch: $epoch, toldFrom: $toldFrom };
     if ($supportsTables !== undefined) value.supportsTables = $supportsTables;
+    if ($takesPartitions !== undefined) value.takesPartitions = $takesPartitions;
+    if ($seeksMarkers !== undefined) value.seeksMarkers = $seeksMarkers;
     return value;
   },
 };
@@ -1317,24 +1327,29 @@ export type ChangesResponse = {
   readonly kind: "changes";
   readonly commits: readonly ChangeSet[];
   readonly upTo: wire.CommitTimestamp;
+  readonly hasMarkers?: boolean | undefined;
 };
 export const ChangesResponse: wire.Codec<ChangesResponse> = {
   write(writer, value) {
     for (const item of value.commits) wire.writeNested(writer, 1, ChangeSet, item);
     if (value.upTo !== 0) writer.presentUint(2, value.upTo);
+    if (value.hasMarkers) writer.presentUint(3, value.hasMarkers ? 1 : 0);
   },
   read(reader) {
     let $commits: ChangesResponse["commits"] = wire.NO_ITEMS;
     let $upTo: ChangesResponse["upTo"] = 0 as wire.CommitTimestamp;
+    let $hasMarkers: ChangesResponse["hasMarkers"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: $commits = wire.append($commits, reader.nested(ChangeSet.read)); break;
         case 2: seen = wire.once(reader, seen, 2, "ChangesResponse.upTo"); $upTo = reader.uint() as wire.CommitTimestamp; break;
+        case 3: seen = wire.once(reader, seen, 4, "ChangesResponse.hasMarkers"); $hasMarkers = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ChangesResponse has field ${field}`);
       }
     }
     const value: wire.Mutable<ChangesResponse> = { kind: "changes", commits: $commits, upTo: $upTo };
+    if ($hasMarkers !== undefined) value.hasMarkers = $hasMarkers;
     return value;
   },
 };

@@ -205,12 +205,17 @@ class Calls {
     });
     // If the request gives the position, the watch need not wait for it.
     if (watch.position === undefined) await watch.started;
-    const position = mapped(watch.position ?? {}, BigInt);
+    let position = mapped(watch.position ?? {}, BigInt);
     yield create(pb.WatchResponseSchema, { position });
     const size = new ResponseSize(context);
     for await (const { shard, timestamp, changes } of watch) {
       this.#principal(context);
+      // A watch of one shard extends to the others when it meets a partitioned table (PT-15).
+      const now = Object.keys(position).length === 1 ? watch.position! : {};
+      const isExtended = Object.keys(now).length > 1;
+      if (isExtended) position = mapped(now, BigInt);
       const fields = {
+        ...(isExtended && { position }),
         shard,
         timestamp: BigInt(timestamp),
         changes: changes.map((change) => fromChange(change, size)),

@@ -121,8 +121,11 @@ export function selectionOf(selection: pb.Selection | undefined): KeySelection {
   return { key, prefix, from, to } as KeySelection;
 }
 
-export function fromChange({ key, batch }: ClusterChange, size: ResponseSize): pb.Change {
-  const change = create(pb.ChangeSchema, { key });
+export function fromChange(
+  { key, batch, partition, partitions }: ClusterChange,
+  size: ResponseSize,
+): pb.Change {
+  const change = create(pb.ChangeSchema, { key, partition, partitions });
   if (batch !== undefined) change.rows = size.encode(batch);
   return change;
 }

@@ -96,7 +96,8 @@ export class RequestValidator {
         // Pieces name no keys. The commit that refers to them does.
         return;
       case "changes":
-        this.#checkKeys(shard, message.epoch, [], [message.range]);
+        // Any shard may have partitions of the tables in the range.
+        if (message.takesPartitions !== true) this.#checkKeys(shard, message.epoch, [], [message.range]);
         return;
       case "validate":
       case "awaitChange": {
