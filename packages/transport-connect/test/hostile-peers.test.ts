@@ -53,7 +53,7 @@ test("WIRE-2: a wrong cluster, a wrong node and an unsupported version are rejec
   expect(await refused({ clusterId: "other" })).toBe("KHONSU_PEER_MISMATCH");
   expect(await refused({ to: 3 })).toBe("KHONSU_PEER_MISMATCH");
   expect(await refused({ node: 1 })).toBe("KHONSU_PEER_MISMATCH");
-  expect(await refused({ protocolMin: 2, protocolMax: 3 })).toBe("KHONSU_PROTOCOL_VERSION");
+  expect(await refused({ protocolMin: 3, protocolMax: 4 })).toBe("KHONSU_PROTOCOL_VERSION");
   expect(await refused({ protocolMin: 0, protocolMax: 0 })).toBe("KHONSU_PROTOCOL_VERSION");
   expect(await refused({ protocolMin: 2, protocolMax: 1 })).toBe("KHONSU_FRAME_MALFORMED");
   expect(await refused({ node: 0 })).toBe("KHONSU_FRAME_MALFORMED");
@@ -270,7 +270,7 @@ test("WIRE-2: the highest common protocol version is used", async () => {
   const [a] = await pair();
   const link = rawLink(a.address);
   link.say(hello({ protocolMin: 0, protocolMax: 9 }));
-  expect((await link.hear())?.welcome?.protocol).toBe(1);
+  expect((await link.hear())?.welcome?.protocol).toBe(2);
   link.hangUp();
 });
 
@@ -298,7 +298,7 @@ test("a server that is not a node, or responds unlike one, is disconnected with 
     async function* (): AsyncGenerator<LinkResponseInit> {
       yield* responses;
     };
-  expect(await dialled(responding(welcome({ protocol: 2 })))).toBe("KHONSU_PROTOCOL_VERSION");
+  expect(await dialled(responding(welcome({ protocol: 3 })))).toBe("KHONSU_PROTOCOL_VERSION");
   expect(await dialled(responding(welcome({ node: 3 })))).toBe("KHONSU_PEER_MISMATCH");
   expect(await dialled(responding(welcome({ clusterId: "other" })))).toBe("KHONSU_PEER_MISMATCH");
   expect(await dialled(responding(welcome({ incarnation: 2n ** 40n })))).toBe("KHONSU_FRAME_MALFORMED");

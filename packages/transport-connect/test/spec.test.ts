@@ -17,7 +17,7 @@ const rows = [...enforcement.matchAll(/^\| (WIRE-\d+) +\| (.*?) +\| (.*?) +\|$/g
 const filesIn = (cell: string) => [...cell.matchAll(/`([\w./-]+)`/g)].map((match) => match[1]!);
 
 test("every invariant has one row", () => {
-  expect(ids).toEqual(Array.from({ length: 14 }, (_, i) => `WIRE-${i + 1}`));
+  expect(ids).toEqual(Array.from({ length: 15 }, (_, i) => `WIRE-${i + 1}`));
   expect(rows.map(({ id }) => id)).toEqual(ids);
 });
 

@@ -23,6 +23,7 @@ import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
   type ClusterSecret,
   HeldResponses,
+  PARTITIONS_PROTOCOL,
   PeerNetwork,
   type ProtocolRange,
   type RunningServer,
@@ -395,9 +396,11 @@ export class KhonsuNode implements RunningNode {
 
   #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): PeerNetwork {
     const { limits, node } = this.#config;
+    const speaks = () =>
+      this.#peerProtocol ?? (this.#member?.node.hasPartitions() === true ? PARTITIONS_PROTOCOL : undefined);
     const peers = new PeerNetwork({
       identity: () => ({
-        ...{ ...this.#identity, node, speaks: this.#peerProtocol },
+        ...{ ...this.#identity, node, speaks: speaks() },
         starts: this.#member?.record.current.starts,
       }),
       tls,

@@ -17,9 +17,9 @@ import { type LoadReport, runUnderLoad } from "./load-run.ts";
 import type { PauseProbe } from "./pause-probe.ts";
 import type { ProcessCluster } from "./process-cluster.ts";
 
-const OLD: ProtocolRange = { min: 1, max: 1 };
-const BOTH: ProtocolRange = { min: 1, max: 2 };
-const NEW: ProtocolRange = { min: 2, max: 2 };
+const OLD: ProtocolRange = { min: 2, max: 2 };
+const BOTH: ProtocolRange = { min: 2, max: 3 };
+const NEW: ProtocolRange = { min: 3, max: 3 };
 
 let pauses: string[] = [];
 
@@ -73,18 +73,18 @@ test("in a rolling upgrade, a node that skipped a version reports it, and all no
         await setProtocols(node, BOTH);
         await restarted(cluster, probing, node);
         upgraded.add(node.node);
-        await untilLinked(cluster, (a, b) => (upgraded.has(a) && upgraded.has(b) ? 2 : 1));
+        await untilLinked(cluster, (a, b) => (upgraded.has(a) && upgraded.has(b) ? 3 : 2));
       }
 
       await setProtocols(first, NEW);
       await restarted(cluster, probing, first);
-      await untilLinked(cluster, () => 2);
+      await untilLinked(cluster, () => 3);
 
       // This node sees no leader on the other side, so it is not ready. It still serves.
       await setProtocols(third, OLD);
       await third.end("SIGTERM");
       third.start();
-      const versions = /node \d speaks (versions )?1 to 1/i;
+      const versions = /node \d speaks (versions )?2 to 2/i;
       await cluster.until((status) => {
         const [one, other] = [first.node, third.node];
         if (status.node === second.node) return othersOf(status).every(({ link }) => link === "up");
@@ -99,7 +99,7 @@ test("in a rolling upgrade, a node that skipped a version reports it, and all no
 
       await setProtocols(third, BOTH);
       await restarted(cluster, probing, third);
-      await untilLinked(cluster, (a, b) => (a === b ? 0 : 2));
+      await untilLinked(cluster, (a, b) => (a === b ? 0 : 3));
     },
   );
   expectWhole(report);

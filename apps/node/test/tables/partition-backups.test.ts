@@ -144,7 +144,7 @@ describe.each([
   });
 
   test.each([{}, { restart: true } as const])(
-    "an interrupted restore is no smaller table, and goes on with %o",
+    "an interrupted restore is no smaller table, and resumes with %o",
     async (how) => {
       await openShops(store);
       let isCut = false;

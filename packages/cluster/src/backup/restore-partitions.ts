@@ -104,6 +104,6 @@ export function incompleteTables(tables: readonly PartitionedTable[], remedy: st
   const which = tables.map(missingPartitionsText).join(", and ");
   return new KhonsuError(
     "KHONSU_STORAGE_CORRUPT",
-    `All keys are restored, but ${which}. Restore a backup that has them, or ${remedy} to go on without their rows`,
+    `All keys are restored, but ${which}. Restore a backup that has them, or ${remedy} to continue without their rows`,
   );
 }

@@ -11,7 +11,7 @@ import { isNewer } from "../placement/live-key-map.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Directory } from "./directory.ts";
 import { keysOf, migrationsOf, shardsEverIn } from "./migration-changes.ts";
-import { type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
+import { activeMembers, type DirectoryState, type GroupRecord, replicasIn } from "./state.ts";
 
 /** @internal */
 export class DirectoryPlacement implements Placement {
@@ -59,6 +59,11 @@ export class DirectoryPlacement implements Placement {
     const nodes = replicasIn(record).map(({ node }) => node);
     this.#nodes.set(shard, { record, nodes });
     return nodes;
+  }
+
+  members(): readonly number[] {
+    const { state } = this.#directory;
+    return state === undefined ? [] : activeMembers(state).map(({ node }) => node);
   }
 
   removed(shard: number): RemovedShard | undefined {

@@ -5,6 +5,8 @@
 
 import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import { prefixRange } from "@khonsu/core/isolation";
+import { isPartitionKey, PARTITION_PREFIX } from "@khonsu/core/tables";
 import { CoordinatorDriver } from "../coordination/coordinator-driver.ts";
 import { ClusterError } from "../errors.ts";
 import type { KeyLayout } from "../placement/key-layout.ts";
@@ -28,10 +30,10 @@ import {
 } from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
+import { GUARDS_VERSION, LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
 import { changesDefinition } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
-import { jittered, untilBeat } from "../time/pause.ts";
+import { jittered, untilBeat, within } from "../time/pause.ts";
 import { responseOfRemovedShard } from "./removed-shard.ts";
 import { Router } from "./router.ts";
 import { ShardRecovery } from "./shard-recovery.ts";
@@ -68,6 +70,9 @@ export interface ClusterNodeOptions {
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
   readonly tickMs?: number;
 }
+
+/** How long a member without replicas may take to confirm a feature version, in milliseconds. */
+const CONSENT_MS = 500;
 
 interface Hosted {
   readonly replica: ShardReplica;
@@ -273,19 +278,42 @@ export class ClusterNode {
     });
   }
 
-  /** TX-38: the highest feature version that all nodes with replicas confirm. */
+  /** Whether one of its replicas has a partition, or has had one until recently. @internal */
+  hasPartitions(): boolean {
+    return this.replicas.some(({ log }) => {
+      for (const { key } of log.machine.versions.chainsIn(prefixRange(PARTITION_PREFIX)))
+        if (log.machine.featureVersion >= GUARDS_VERSION && isPartitionKey(key)) return true;
+      return false;
+    });
+  }
+
+  /**
+   * TX-38: the highest feature version that all nodes with replicas confirm. The other members serve clients
+   * too, so they have to confirm the one with partitions.
+   */
   async #commonVersion(shard: number): Promise<number> {
-    const { placement, self, transport } = this.#options;
+    const { placement, runtime, self, transport } = this.#options;
     // A node that has just started may not know the other nodes yet.
     if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
     const nodes = new Set<number>();
     for (let each = 0; each < placement.shardCount; each++) {
       for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
     }
-    const versions = Array.from(nodes, async (node) => {
+    const versionOf = async (node: number): Promise<number> => {
       const response = await transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
       return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
-    });
+    };
+    const others = (placement.members?.() ?? []).filter((node) => node !== self && !nodes.has(node));
+    const consentOf = async (node: number): Promise<number> => {
+      const version = await within(
+        runtime,
+        CONSENT_MS,
+        versionOf(node).catch(() => 0),
+        () => 0,
+      );
+      return Math.max(version, GUARDS_VERSION - 1);
+    };
+    const versions = [...Array.from(nodes, versionOf), ...others.map(consentOf)];
     return Math.min(this.#featureVersion, ...(await Promise.all(versions)));
   }
 

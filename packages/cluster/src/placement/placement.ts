@@ -35,6 +35,8 @@ export interface Placement {
   learn?(layout: KeyLayout): void;
   /** The nodes with replicas of `shard`, in order of preference. */
   replicasOf(shard: number): readonly number[];
+  /** The active members, also those without replicas. Default: only the nodes of `replicasOf`. @internal */
+  members?(): readonly number[];
   /** The record that remains of `shard`; undefined unless it was removed. */
   removed?(shard: number): RemovedShard | undefined;
 }

@@ -31,6 +31,8 @@ export class PeerNetwork {
   /** For the server of the node: `startServer({ routes: network.routes })`. */
   readonly routes: (router: unknown, streams: StreamRoutes) => void;
   readonly #options: PeerNetworkOptions;
+  /** The number of this node. The rest of its identity changes, and costs more to find. */
+  readonly #self: number;
   readonly #limits: PeerLimits;
   readonly #runtime: Runtime;
   readonly #context: PeerContext & { tls: TlsIdentity | undefined; secret: ClusterSecret | undefined };
@@ -45,6 +47,7 @@ export class PeerNetwork {
     if (tls !== undefined) assertUsable(tls);
     checkSecret(secret);
     this.#options = options;
+    this.#self = identity().node;
     this.#runtime = runtime;
     this.#limits = resolveLimits(DEFAULT_PEER_LIMITS, options.limits);
     const limits = this.#limits;
@@ -77,8 +80,7 @@ export class PeerNetwork {
    */
   setPeers(addresses: ReadonlyMap<number, string | readonly string[]>): void {
     if (this.#isClosed) return;
-    const self = this.#options.identity().node;
-    this.#addresses = new Map([...addresses].filter(([node]) => node !== self));
+    this.#addresses = new Map([...addresses].filter(([node]) => node !== this.#self));
     for (const [node, peer] of this.#peers) if (!this.#addresses.has(node)) peer.setAddresses([]);
     for (const [node, address] of this.#addresses) this.#peer(node).setAddresses([address].flat());
   }
@@ -115,7 +117,7 @@ export class PeerNetwork {
   send(node: number, group: number, message: Uint8Array, options: SendOptions = {}): void {
     if (!Number.isSafeInteger(group) || group < 0) throw new RangeError(`There is no group ${group}`);
     if (this.#isClosed) return;
-    if (node === this.#options.identity().node) {
+    if (node === this.#self) {
       const copy = new Uint8Array(message);
       setImmediate(() => !this.#isClosed && this.#options.onMessage(node, group, copy));
     } else this.#peers.get(node)?.send(group, message, options);
@@ -137,8 +139,7 @@ export class PeerNetwork {
     timeoutMs = this.#limits.callTimeoutMs,
   ): Promise<Uint8Array> {
     if (this.#isClosed) return Promise.reject(closed());
-    if (node === this.#options.identity().node)
-      return this.#context.onCall(node, channel, body).catch(failed);
+    if (node === this.#self) return this.#context.onCall(node, channel, body).catch(failed);
     const peer = this.#peers.get(node);
     if (peer !== undefined) return peer.call(channel, body, timeoutMs);
     const message = `There is no link to node ${node}: the node is unknown`;

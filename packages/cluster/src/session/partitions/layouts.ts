@@ -119,7 +119,8 @@ export class Layouts {
   /**
    * PT-10: under read committed a read gives its baseline only to a write of the same partition.
    *
-   * @throws ClusterError `KHONSU_WRITE_CONFLICT` if a table was read under one layout and written under another
+   * @throws ClusterError `KHONSU_WRITE_CONFLICT` if a table was read under one layout and written under
+   * another
    */
   checkBaselines(): void {
     for (const [name, first] of this.#state.tables.firstPartitionings ?? []) {

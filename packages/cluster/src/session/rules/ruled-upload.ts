@@ -21,9 +21,16 @@ import {
   type TransactionRules,
 } from "@khonsu/core/tables";
 import { mergePolicy, upsertPolicy } from "@khonsu/core/transactions";
-import type { SentUpload } from "../uploads/upload.ts";
+import type { RowSender } from "../uploads/row-sender.ts";
 
 export type Transact = <T>(body: (tx: TransactionContext) => MaybePromise<T>) => Promise<T>;
+
+/** @internal Rows that are stored in shards. */
+export interface SentUpload {
+  readonly sender: RowSender;
+  /** Undefined if the table had neither rules nor partitions, or is going to be replaced. */
+  readonly checked: CheckedUpload | undefined;
+}
 
 export class CheckedUpload {
   readonly batches: CheckedBatches;

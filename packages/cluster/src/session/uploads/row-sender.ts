@@ -65,7 +65,7 @@ export class RowSender {
   async #sendWaiting(layout: PartitionLayout): Promise<void> {
     const parts = [...layout.split(concatWidening(this.#waiting.splice(0)))];
     this.#waitingBytes = 0;
-    const sendInTurn = async (): Promise<void> => {
+    const sendRemaining = async (): Promise<void> => {
       for (let part = parts.pop(); part !== undefined; part = parts.pop())
         await (await this.#send(layout.keys[part[0]]!, part[1], undefined)).drain();
     };
@@ -74,7 +74,7 @@ export class RowSender {
       throw error;
     };
     // All have to end before a failure is reported, or `drop` would miss an upload that begins later.
-    const senders = Array.from({ length: CONCURRENT_PARTITIONS }, () => sendInTurn().catch(stop));
+    const senders = Array.from({ length: CONCURRENT_PARTITIONS }, () => sendRemaining().catch(stop));
     await Promise.allSettled(senders);
     await Promise.all(senders);
   }

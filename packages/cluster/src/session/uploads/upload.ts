@@ -6,7 +6,7 @@ import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khon
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import { versionOfOwner } from "../reported-versions.ts";
-import { CheckedUpload, type Transact } from "../rules/ruled-upload.ts";
+import { CheckedUpload, type SentUpload, type Transact } from "../rules/ruled-upload.ts";
 import { featuresOf } from "../shard-features.ts";
 import { RowSender } from "./row-sender.ts";
 import type { UploadHost } from "./uploader.ts";
@@ -22,13 +22,6 @@ export interface UploadOptions {
   readonly mode?: LoadOptions["mode"];
   /** @internal With the mode "replace": the definition that the table will get. */
   readonly definition?: LoadOptions["definition"];
-}
-
-/** @internal Rows that are stored in shards. */
-export interface SentUpload {
-  readonly sender: RowSender;
-  /** Undefined if the table had neither rules nor partitions, or is going to be replaced. */
-  readonly checked: CheckedUpload | undefined;
 }
 
 /** A transaction of a cluster. */

@@ -167,10 +167,8 @@ export class RequestDispatcher {
     const { knowsPartitions, timeoutMs } = request;
     const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
     const run = () => {
-      const asked = shards.ask(shard, decoded, timeout);
-      return knowsPartitions
-        ? asked
-        : asked.then((response) => earlierClients.check(shard, decoded, response));
+      const call = shards.ask(shard, decoded, timeout);
+      return knowsPartitions ? call : call.then((response) => earlierClients.check(shard, decoded, response));
     };
     // SH-23: without a majority the directory may never publish the layout that the client will use next.
     const runLearning = async () => {
