@@ -7,7 +7,7 @@ import { z } from "zod";
 import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
 import { newCallId } from "../src/call-id.ts";
 import { app, type Migration, type MutationContext } from "../src/index.ts";
-import { resultOf } from "../src/reply.ts";
+import { errorCodeOf, resultOf } from "../src/reply.ts";
 import { routeFor, tableOfRoute, withPartitionCount } from "../src/route.ts";
 import { resultsOf, STORES, start, type TestStore, wallClockOf } from "./stores.ts";
 
@@ -51,6 +51,7 @@ function shopApp() {
       ...common,
       run: ({ jobs }, { shop, other = shop, route }) => jobs.add(sell, { shop: other }, { route }),
     }),
+    receipt: mutation({ ...common, run: () => "x".repeat(1000) }),
     price: query({ ...common, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
   });
 }
@@ -136,18 +137,26 @@ describe.each(STORES)("on %s", (_, open) => {
   });
 });
 
-test("a call that needs another shard leaves its batch, so the others commit while that shard is down", async () => {
+/** A store on the node that leads shard 1. */
+async function threeShards() {
   const nodes = await TestCluster.open({ seed: 1, nodes: 3, shards: 3, replicas: 1 });
   await nodes.until(() => nodes.leaderOf(1) !== undefined);
   const node = nodes.leaderOf(1)!;
-  const subject = {
+  return {
     store: nodes.node(node).session(),
     runtime: nodes.runtime,
+    shopIn: (shard: number) =>
+      [1, 2, 3, 4, 5, 6, 7, 8, 9].find((shop) => nodes.placement.shardOf(partitionOf(shop)) === shard)!,
+    crashOthers() {
+      for (const id of nodes.ids) if (id !== node) nodes.crash(id);
+    },
     [Symbol.asyncDispose]: async () => nodes.close(),
   };
-  await using _ = subject;
-  const shopIn = (shard: number) =>
-    [1, 2, 3, 4, 5, 6, 7, 8, 9].find((shop) => nodes.placement.shardOf(partitionOf(shop)) === shard)!;
+}
+
+test("a call that needs another shard leaves its batch, so the others commit while that shard is down", async () => {
+  await using subject = await threeShards();
+  const { runtime, shopIn } = subject;
   const [shop, other] = [shopIn(1), shopIn(0)];
   const { running, events } = await start(shopApp(), subject);
   const { price, sell } = running.internal;
@@ -156,10 +165,27 @@ test("a call that needs another shard leaves its batch, so the others commit whi
     3, 12, 6,
   ]);
   expect(crossings()).toBe(1);
-  for (const id of nodes.ids) if (id !== node) nodes.crash(id);
-  const startedAt = nodes.runtime.now();
+  subject.crashOthers();
+  const startedAt = runtime.now();
   const stuck = sell({ shop, other }).catch((error) => error.code);
   expect(await resultsOf(subject, [sell({ shop }), price({ shop }), sell({ shop })])).toEqual([12, 3, 15]);
-  expect(nodes.runtime.now() - startedAt).toBeLessThan(100);
-  expect(await nodes.runtime.settle(stuck)).toMatch(/KHONSU_(UNAVAILABLE|TIMEOUT)/);
+  expect(runtime.now() - startedAt).toBeLessThan(100);
+  expect(await runtime.settle(stuck)).toMatch(/KHONSU_(UNAVAILABLE|TIMEOUT)/);
+});
+
+test("confirmed replies are dropped shard by shard, so a shard that is down keeps only its own", async () => {
+  await using subject = await threeShards();
+  const { runtime, shopIn } = subject;
+  const { running } = await start(shopApp(), subject);
+  const calls = [shopIn(1), shopIn(0)].map((shop) => ({
+    name: "receipt",
+    args: JSON.stringify({ shop }),
+    caller: { kind: "client", name: "", isReadOnly: false } as const,
+    id: newCallId(wallClockOf(subject)),
+  }));
+  for (const call of calls) await runtime.settle(running.respond(call));
+  subject.crashOthers();
+  for (const call of calls) running.confirm(call);
+  await runtime.elapse(1000);
+  expect(errorCodeOf(await runtime.settle(running.respond(calls[0]!)))).toBe("KHONSU_IN_DOUBT");
 });

@@ -12,7 +12,7 @@ import { type CallIdentity, StuckError } from "./stuck-calls.ts";
 import { type AppCode, inOwnJob } from "./supervisor.ts";
 
 /** An embedded store, a session or client of a cluster, or a node. */
-export type AppStore = Pick<Store, "transact" | "live">;
+export type AppStore = Pick<Store, "transact" | "live"> & { shardOf?(key: string): number };
 
 /** The transactions of a cluster have the further member. */
 export interface RoutedTransaction extends TransactionContext {

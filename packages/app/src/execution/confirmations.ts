@@ -2,9 +2,10 @@
  * AP-16: drops the long replies that their callers have confirmed. A confirmation is only a hint: a reply
  * whose confirmation is lost or forgotten stays until it expires.
  */
+import type { TransactionContext } from "@khonsu/core";
 import type { Environment } from "../options.ts";
 import { type AppStore, SERIALIZABLE } from "./call.ts";
-import { dropReply, type OutcomeKey } from "./outcomes.ts";
+import { dropReply, type OutcomeKey, outcomeTableName } from "./outcomes.ts";
 
 const AWAITED_MAX = 10_000;
 /** Confirmations collect for this many milliseconds, and then share a commit. */
@@ -45,16 +46,19 @@ export class Confirmations {
     this.#cancel?.();
   }
 
+  /** Each shard commits alone, since a commit of them all would wait for any one that is down. */
   #drop(): void {
-    const outcomes = this.#confirmed.splice(0);
+    const store = this.#store;
+    const byShard = Map.groupBy(this.#confirmed.splice(0), ({ route }) =>
+      store.shardOf?.(outcomeTableName(route)),
+    );
+    const options = { ...SERIALIZABLE, timeout: this.#environment.limits.timeoutMs };
     this.#cancel = undefined;
-    this.#store
-      .transact(
-        (tx) => {
-          for (const outcome of outcomes) dropReply(tx, outcome);
-        },
-        { ...SERIALIZABLE, timeout: this.#environment.limits.timeoutMs },
-      )
-      .catch(() => {});
+    for (const outcomes of byShard.values()) {
+      const drop = (tx: TransactionContext): void => {
+        for (const outcome of outcomes) dropReply(tx, outcome);
+      };
+      store.transact(drop, options).catch(() => {});
+    }
   }
 }

@@ -32,10 +32,10 @@ export interface OutcomeKey {
 }
 
 /** The number is that of the format. */
-const nameOf = (route: string, format = 2) => tableOfRoute(route, `khonsu.calls.v${format}`);
+export const outcomeTableName = (route: string, format = 2) => tableOfRoute(route, `khonsu.calls.v${format}`);
 
 export function outcomeTable(tx: TransactionContext, route: string) {
-  return tx.table(nameOf(route), OutcomeRow);
+  return tx.table(outcomeTableName(route), OutcomeRow);
 }
 
 export function windowOf(key: string): string {
@@ -87,13 +87,13 @@ export async function readThreshold(tx: TransactionContext, route: string): Prom
 }
 
 async function createTable(tx: TransactionContext, route: string): Promise<void> {
-  await tx.defineTable(nameOf(route), OutcomeRow);
+  await tx.defineTable(outcomeTableName(route), OutcomeRow);
   outcomeTable(tx, route).upsert({ key: THRESHOLD, value: "" });
 }
 
 /** Creates the table of a route before its first call. The ids that format 1 may know become expired. */
 export async function prepareOutcomes(tx: TransactionContext, route: string): Promise<void> {
-  const former = nameOf(route, 1);
+  const former = outcomeTableName(route, 1);
   const threshold = await readThreshold(tx, route);
   if ((await tx.describeTable(former)) === undefined) return;
   const { rows } = await tx.table(former, OutcomeRow).page({ reverse: true, limit: 2 });

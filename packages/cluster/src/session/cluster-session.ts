@@ -37,6 +37,11 @@ export class ClusterSession {
     return this.#host.seen.position(this.#host.shards.placement.shardCount);
   }
 
+  /** The shard that has a key, as far as this session knows. @internal */
+  shardOf(key: string): number {
+    return this.#host.shards.placement.shardOf(key);
+  }
+
   /**
    * Makes this session see at least everything that another session had seen when it returned the token or
    * its position.
