@@ -1,6 +1,7 @@
 /** An app that serves calls on a store. It admits each call, and passes it to a queue or runs it alone. */
 
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
+import { PARTITION_PREFIX, partitionNameOf } from "@khonsu/core/tables";
 import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import { type Api, apiOf } from "./api.ts";
 import * as codec from "./arrow/codec.ts";
@@ -132,9 +133,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
       now: environment.wallClock,
       onAdded: undefined,
     };
-    this.jobSteps = new JobSteps(app, store, this.#jobScope, (call) =>
-      this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(call.definition.route).add(call),
-    );
+    this.jobSteps = new JobSteps(app, store, this.#jobScope, (call) => {
+      const { route } = call.definition;
+      return this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(route).add(call, route);
+    });
   }
 
   /** An app without a function that can be a job does not look for any. @internal */
@@ -291,8 +293,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
         onFailure,
       };
       if (definition.kind === "query") return this.#alone.run(call);
-      const queue = this.#queueOf(outcome?.route ?? routeFor(definition.route, request.args));
-      return position === undefined ? queue.add(call) : position.sendTo(queue, () => queue.add(call));
+      const route = outcome?.route ?? routeFor(definition.route, request.args);
+      const queue = this.#queueOf(route);
+      const add = () => queue.add(call, route);
+      return position === undefined ? add() : position.sendTo(queue, add);
     };
     if (id === undefined || definition.kind === "query" || this.#isClosed) return start(undefined);
     const now = this.#environment.wallClock();
@@ -326,12 +330,15 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     );
   }
 
+  /** AP-48: with a queue for each partition, a batch would hold few calls. */
   #queueOf(route: string): MutationQueue {
-    let queue = this.#queues.get(route);
+    const table = partitionNameOf(route)?.table;
+    const name = table === undefined ? route : `${PARTITION_PREFIX}${this.#store.shardOf?.(route)} ${table}`;
+    let queue = this.#queues.get(name);
     if (queue === undefined) {
       this.#dropIdleQueues();
-      queue = new MutationQueue(route, this.#store, this.#alone, this.#environment);
-      this.#queues.set(route, queue);
+      queue = new MutationQueue(this.#store, this.#alone, this.#environment);
+      this.#queues.set(name, queue);
     }
     return queue;
   }
@@ -340,8 +347,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   #dropIdleQueues(): void {
     const { limits, runtime } = this.#environment;
     if (runtime.now() - this.#sweptAt < limits.timeoutMs) return;
-    for (const [route, queue] of this.#queues)
-      if (queue.isIdleSince(this.#sweptAt)) this.#queues.delete(route);
+    for (const [name, queue] of this.#queues) if (queue.isIdleSince(this.#sweptAt)) this.#queues.delete(name);
     this.#sweptAt = runtime.now();
   }
 

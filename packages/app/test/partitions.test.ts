@@ -27,19 +27,20 @@ async function pay({ tables }: MutationContext<Types, "internal">, shop: number)
   return cents;
 }
 
+const COMMON = {
+  access: "internal",
+  route: "tills({shop})",
+  args: z.object({ shop: z.int(), other: z.int().optional(), route: z.string().optional() }),
+} as const;
+
 function shopApp() {
   const fill: Migration<Types> = {
     name: "fill",
     run: (context) => context.tables.prices.insert({ sku: "tea", cents: 3 }),
   };
   const { define, mutation, query } = app({ tables, migrations: [fill] });
-  const common = {
-    access: "internal",
-    route: "tills({shop})",
-    args: z.object({ shop: z.int(), other: z.int().optional(), route: z.string().optional() }),
-  } as const;
   const sell = mutation({
-    ...common,
+    ...COMMON,
     run: async (context, { shop, other }) => {
       const cents = await pay(context, shop);
       return other === undefined ? cents : cents + (await pay(context, other));
@@ -48,14 +49,20 @@ function shopApp() {
   return define({
     sell,
     later: mutation({
-      ...common,
+      ...COMMON,
       run: ({ jobs }, { shop, other = shop, route }) => jobs.add(sell, { shop: other }, { route }),
     }),
-    receipt: mutation({ ...common, run: () => "x".repeat(1000) }),
-    price: query({ ...common, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
+    receipt: mutation({ ...COMMON, run: () => "x".repeat(1000) }),
+    price: query({ ...COMMON, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
   });
 }
 
+const requestOf = (subject: TestStore, name: string, shop: number) => ({
+  name,
+  args: JSON.stringify({ shop }),
+  caller: { kind: "client", name: "", isReadOnly: false } as const,
+  id: newCallId(wallClockOf(subject)),
+});
 const read = <T>({ runtime, store }: TestStore, body: (tx: TransactionContext) => T) =>
   runtime.settle(store.transact(body));
 const rowsOf = (subject: TestStore, key: string) =>
@@ -84,8 +91,7 @@ test("a route of a partitioned table needs one value for each column, and any ot
 describe.each(STORES)("on %s", (_, open) => {
   test("a call that is sent again runs once, also after the table has got other partitions", async () => {
     await using subject = await open();
-    const caller = { kind: "client", name: "", isReadOnly: false } as const;
-    const request = { name: "sell", args: '{"shop":5}', caller, id: newCallId(wallClockOf(subject)) };
+    const request = requestOf(subject, "sell", 5);
     for (const partitions of [4, 64, 16]) {
       const { running } = await start(shopApp(), subject);
       expect(await subject.runtime.settle(running.respond(request).then(resultOf))).toBe(3);
@@ -94,6 +100,28 @@ describe.each(STORES)("on %s", (_, open) => {
       await subject.runtime.settle(running.close());
     }
     expect(await rowsOf(subject, tableOfRoute(partitionOf(5), "khonsu.calls.v2"))).toBe(2);
+  });
+
+  test("the partitions of a shard share their batches, and each keeps and removes its own outcomes", async () => {
+    await using subject = await open();
+    const { runtime, store } = subject;
+    const commits = new Set<number>();
+    const { define, mutation } = app({ tables });
+    const note = mutation({ ...COMMON, run: ({ tx }) => tx.onCommit((time) => void commits.add(time)) });
+    const { running } = await start(define({ note }), subject, { retentionMs: 600 });
+    const shops = Array.from({ length: 60 }, (_, shop) => shop);
+    const callAll = () => {
+      const requests = shops.map((shop) => requestOf(subject, "note", shop));
+      return runtime.settle(Promise.all(requests.map((request) => running.respond(request))));
+    };
+    await callAll();
+    expect(commits.size).toBe(new Set(shops.map((shop) => store.shardOf?.(partitionOf(shop)))).size);
+    await runtime.elapse(700);
+    await callAll();
+    await runtime.elapse(100);
+    // The threshold, and the chunk of the second batch.
+    for (const key of new Set(shops.map(partitionOf)))
+      expect(await rowsOf(subject, tableOfRoute(key, "khonsu.calls.v2"))).toBe(2);
   });
 
   test("a job stays in the partition of its call, or goes to the one that it names", async () => {
@@ -177,12 +205,7 @@ test("confirmed replies are dropped shard by shard, so a shard that is down keep
   await using subject = await threeShards();
   const { runtime, shopIn } = subject;
   const { running } = await start(shopApp(), subject);
-  const calls = [shopIn(1), shopIn(0)].map((shop) => ({
-    name: "receipt",
-    args: JSON.stringify({ shop }),
-    caller: { kind: "client", name: "", isReadOnly: false } as const,
-    id: newCallId(wallClockOf(subject)),
-  }));
+  const calls = [shopIn(1), shopIn(0)].map((shop) => requestOf(subject, "receipt", shop));
   for (const call of calls) await runtime.settle(running.respond(call));
   subject.crashOthers();
   for (const call of calls) running.confirm(call);

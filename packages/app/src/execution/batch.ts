@@ -7,7 +7,8 @@ import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
 import { type Call, failureReply, type RoutedTransaction } from "./call.ts";
 import { type CallEnd, CallScope } from "./call-scope.ts";
-import { BatchOutcomes, type OutcomeLog } from "./outcome-log.ts";
+import { BatchOutcomes, type OpenWindows } from "./outcome-log.ts";
+import type { OutcomeLogs } from "./outcome-logs.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { isolate } from "./supervisor.ts";
 
@@ -20,6 +21,8 @@ export const ALONE = "";
 const SAVEPOINT = "call";
 
 export interface BatchedCall extends Call {
+  /** With its arguments filled in. */
+  readonly route: string;
   /** Whether it has to run alone. A batch then only reserves its outcome. */
   isEvicted: boolean;
 }
@@ -42,22 +45,24 @@ export class BatchAttempt {
   readonly follows: readonly object[];
   isFull = false;
   readonly #environment: Environment;
-  readonly #outcomes: BatchOutcomes;
-  /** Undefined unless the route is a partition. */
-  readonly #partition: string | undefined;
+  readonly #logs: OutcomeLogs;
+  /** These two are by route. */
+  readonly #outcomes = new Map<string, BatchOutcomes>();
+  readonly #earlierWindows = new Map<string, OpenWindows>();
   readonly #prediction: PredictedAttempt["prediction"] | undefined;
   #time: BatchTime | undefined = undefined;
   #bytes = 0;
 
   /** @param after a finished attempt, without whose commit this one does not commit */
-  constructor(tx: TransactionContext, log: OutcomeLog, after?: PredictedAttempt) {
+  constructor(tx: TransactionContext, logs: OutcomeLogs, after?: PredictedAttempt) {
     const before = after?.attempt;
     this.tx = tx;
     this.#prediction = after?.prediction;
     this.follows = before === undefined ? [this.replies] : [this.replies, before.replies];
-    this.#environment = log.environment;
-    this.#partition = isPartitionRoute(log.route) ? log.route : undefined;
-    this.#outcomes = new BatchOutcomes(log, tx, before === undefined ? undefined : before.#outcomes);
+    this.#environment = logs.environment;
+    this.#logs = logs;
+    if (before === undefined) return;
+    for (const [route, { windows }] of before.#outcomes) this.#earlierWindows.set(route, windows);
   }
 
   /**
@@ -67,7 +72,7 @@ export class BatchAttempt {
    */
   async run(calls: readonly BatchedCall[]): Promise<void> {
     const { replies, tx } = this;
-    const [environment, outcomes] = [this.#environment, this.#outcomes];
+    const environment = this.#environment;
     const { limits, runtime, stuck, supervisor } = environment;
     let hasBegun = false;
     while (replies.length < calls.length && !this.isFull) {
@@ -77,6 +82,7 @@ export class BatchAttempt {
         continue;
       }
       const key = call.outcome?.key;
+      const outcomes = this.#outcomesOf(call.route);
       const finding = key === undefined ? undefined : outcomes.find(key);
       let reply = finding instanceof Promise ? await finding : finding;
       // The further calls continue in the same turn, or in one that the store or their scope has isolated.
@@ -92,7 +98,7 @@ export class BatchAttempt {
         tx.savepoint(SAVEPOINT);
         const end = await this.#runCall(call, scope);
         // The commit may have to read a marker.
-        if (this.#partition !== undefined) tx.routeTo?.(this.#partition);
+        if (isPartitionRoute(call.route)) tx.routeTo?.(call.route);
         // TX-70: its reads have failed through no fault of its own, and so will the commit.
         if (end.kind === "evicted" && this.#prediction?.hasHeld === false) {
           this.isFull = true;
@@ -120,12 +126,21 @@ export class BatchAttempt {
     }
   }
 
+  #outcomesOf(route: string): BatchOutcomes {
+    let outcomes = this.#outcomes.get(route);
+    if (outcomes === undefined) {
+      outcomes = new BatchOutcomes(this.#logs.of(route), this.tx, this.#earlierWindows.get(route));
+      this.#outcomes.set(route, outcomes);
+    }
+    return outcomes;
+  }
+
   /** AP-48: a call on another shard would make the whole batch depend on that shard. */
   #runCall(call: BatchedCall, scope: CallScope): Promise<CallEnd> {
     const { tx } = this;
     let hasLeft = false;
-    if (this.#partition !== undefined) {
-      tx.routeTo?.(this.#partition, () => {
+    if (isPartitionRoute(call.route)) {
+      tx.routeTo?.(call.route, () => {
         if (!hasLeft) this.#environment.onEvent({ kind: "crossedShards", name: call.name });
         hasLeft = true;
         return scope.evict();
@@ -136,6 +151,6 @@ export class BatchAttempt {
 
   /** Called after the last `run`. */
   finish(): void {
-    this.#outcomes.finish();
+    for (const outcomes of this.#outcomes.values()) outcomes.finish();
   }
 }

@@ -22,6 +22,12 @@ export interface RoutedTransaction extends TransactionContext {
 /** The defaults of a store may be weaker. */
 export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as const;
 
+/**
+ * The retries of a batch before it is halved. In a cluster, a transaction with fewer does not yield to
+ * advisory locks, so the batches would starve every other writer of a hot row.
+ */
+export const BATCH_RETRIES = 10;
+
 export interface Call extends CallIdentity {
   readonly definition: AppFunction;
   readonly tables: TableTypes;

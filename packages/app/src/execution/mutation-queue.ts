@@ -1,10 +1,10 @@
 /**
- * The mutations of one route. One batch commits at a time, so calls on the same row do not conflict with each
- * other. Meanwhile the next one collects its calls, and on a shard's leader it already runs them (AP-5). This
- * file decides what follows each way in which a batch can end (AP-6).
+ * The mutations of one route, or of the partitions of one table in one shard (AP-48). One batch commits at a
+ * time, so calls on the same row do not conflict with each other. Meanwhile the next one collects its calls,
+ * and on a shard's leader it already runs them (AP-5). This file decides what follows each way in which a
+ * batch can end (AP-6).
  */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import { timeOfId } from "../call-id.ts";
 import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
@@ -12,6 +12,7 @@ import type { AloneRunner } from "./alone.ts";
 import { ALONE, BatchAttempt, type BatchedCall, STALLED, STUCK } from "./batch.ts";
 import {
   type AppStore,
+  BATCH_RETRIES,
   type Call,
   IN_DOUBT,
   isInDoubt,
@@ -20,8 +21,7 @@ import {
   UNAVAILABLE,
 } from "./call.ts";
 import { OpenBatch, type PreviousBatch } from "./open-batch.ts";
-import { OutcomeLog } from "./outcome-log.ts";
-import { removeOutcomes, windowAt } from "./outcomes.ts";
+import { OutcomeLogs } from "./outcome-logs.ts";
 
 interface QueuedCall extends BatchedCall {
   /** In the order of arrival. */
@@ -36,18 +36,11 @@ interface UnfinishedCall {
   readonly position: Position | undefined;
 }
 
-/**
- * The retries of a batch before it is halved. In a cluster, a transaction with fewer does not yield to
- * advisory locks, so the batches would starve every other writer of a hot row.
- */
-const BATCH_RETRIES = 10;
-/** Expired outcomes are removed this many times per retention period. */
-const REMOVALS_PER_RETENTION = 12;
 /** In one of so many batches, jobs run before the calls of clients. */
 const JOBS_FIRST_EVERY = 4;
 
 export class MutationQueue {
-  readonly #log: OutcomeLog;
+  readonly #logs: OutcomeLogs;
   readonly #store: AppStore;
   readonly #alone: AloneRunner;
   readonly #environment: Environment;
@@ -58,34 +51,34 @@ export class MutationQueue {
   #draining: Promise<void> | undefined = undefined;
   #onChange: (() => void) | undefined = undefined;
   #arrivals = 0;
-  #nextRemovalAt = Number.NEGATIVE_INFINITY;
-  /** How far the time in an id has been ahead of the runtime's clock at most. Undefined before the first. */
-  #idOffsetMs: number | undefined = undefined;
   #isClosed = false;
   /** When the last call was added, by the runtime's clock. */
   #usedAt = 0;
   #batchesWithJobs = 0;
 
-  constructor(route: string, store: AppStore, alone: AloneRunner, environment: Environment) {
-    this.#log = new OutcomeLog(route, environment);
+  constructor(store: AppStore, alone: AloneRunner, environment: Environment) {
+    this.#logs = new OutcomeLogs(store, environment);
     this.#store = store;
     this.#alone = alone;
     this.#environment = environment;
   }
 
-  /** Resolves with the reply, and never rejects. */
-  add(call: Call): Promise<string> {
-    const key = call.outcome?.key;
-    if (key === undefined) return this.#enqueue(call);
+  /**
+   * Resolves with the reply, and never rejects.
+   *
+   * @param route with its arguments filled in. It is also that of the call's outcome.
+   */
+  add(call: Call, route: string): Promise<string> {
+    if (call.outcome === undefined) return this.#enqueue(call, route);
+    const { key } = call.outcome;
     const open = this.#open.get(key);
     if (open !== undefined) {
       if (open.position !== undefined) call.position?.releaseWith(open.position);
       return open.reply;
     }
-    const reply = this.#enqueue(call);
+    const reply = this.#enqueue(call, route);
     this.#open.set(key, { reply, position: call.position });
-    const offsetMs = timeOfId(key) - this.#environment.runtime.now();
-    this.#idOffsetMs = Math.max(this.#idOffsetMs ?? offsetMs, offsetMs);
+    this.#logs.noteCall(call.outcome);
     return reply;
   }
 
@@ -106,7 +99,7 @@ export class MutationQueue {
     call.resolve(reply);
   }
 
-  #enqueue(call: Call): Promise<string> {
+  #enqueue(call: Call, route: string): Promise<string> {
     const { limits, runtime, stuck } = this.#environment;
     const { id, name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
     const { args, isJob, jobs } = call;
@@ -127,6 +120,7 @@ export class MutationQueue {
         outcome,
         position,
         onFailure,
+        route,
         isEvicted,
         number: this.#arrivals++,
         expiresAt,
@@ -240,7 +234,7 @@ export class MutationQueue {
     // After a timeout the body may still be running.
     let isOver = false;
     const body = async (tx: TransactionContext) => {
-      const attempt = new BatchAttempt(tx, this.#log, before);
+      const attempt = new BatchAttempt(tx, this.#logs, before);
       const isAhead = before !== undefined;
       before = undefined;
       if (!isAhead && previous !== undefined) await previous.ended;
@@ -329,31 +323,14 @@ export class MutationQueue {
   }
 
   get #isRemovalDue(): boolean {
-    return (
-      this.#idOffsetMs !== undefined &&
-      !this.#isClosed &&
-      this.#environment.runtime.now() >= this.#nextRemovalAt
-    );
+    return !this.#isClosed && this.#logs.isRemovalDue;
   }
 
-  /** Runs between two batches, because each batch reads the threshold and would conflict with it. */
   async #removeExpiredOutcomes(): Promise<void> {
-    const { limits, onEvent, runtime, wallClock } = this.#environment;
-    this.#nextRemovalAt = runtime.now() + limits.retentionMs / REMOVALS_PER_RETENTION;
-    // This is more than a batch adds, so the removal catches up under any load.
-    const limit = 4 * limits.batchCallsMax;
-    // A clock that is ahead would expire the callers' ids, and so make them adopt its time.
-    const end = windowAt(Math.min(wallClock(), runtime.now() + this.#idOffsetMs!) - limits.retentionMs);
-    this.#log.forgetBefore(end);
     try {
-      const hasMore = await this.#store.transact((tx) => removeOutcomes(tx, this.#log.route, end, limit), {
-        ...SERIALIZABLE,
-        maxRetries: BATCH_RETRIES,
-        timeout: limits.timeoutMs,
-      });
-      if (hasMore) this.#nextRemovalAt = Number.NEGATIVE_INFINITY;
+      await this.#logs.removeExpired();
     } catch (error) {
-      if (!this.#isClosed) onEvent({ kind: "storeFailed", error });
+      if (!this.#isClosed) this.#environment.onEvent({ kind: "storeFailed", error });
     }
   }
 }

@@ -29,6 +29,9 @@ interface OpenWindow {
   readonly hashes: number[];
 }
 
+/** By name. */
+export type OpenWindows = ReadonlyMap<string, OpenWindow>;
+
 /** An entry without a reply. The call's own row has the reply, or will have it. */
 const IN_OWN_ROW = "";
 
@@ -68,7 +71,7 @@ export class BatchOutcomes {
   readonly #log: OutcomeLog;
   readonly #tx: TransactionContext;
   readonly #windows = new Map<string, OpenWindow>();
-  readonly #earlierWindows: ReadonlyMap<string, OpenWindow> | undefined;
+  readonly #earlierWindows: OpenWindows | undefined;
   /** The keys that have an entry, but no reply yet. */
   readonly #reserved = new Set<string>();
   #threshold: string | undefined = undefined;
@@ -77,10 +80,14 @@ export class BatchOutcomes {
   #hash = 0;
 
   /** @param before those of a finished batch, without whose commit this one does not commit */
-  constructor(log: OutcomeLog, tx: TransactionContext, before?: BatchOutcomes) {
+  constructor(log: OutcomeLog, tx: TransactionContext, before?: OpenWindows) {
     this.#log = log;
     this.#tx = tx;
-    this.#earlierWindows = before === undefined ? undefined : before.#windows;
+    this.#earlierWindows = before;
+  }
+
+  get windows(): OpenWindows {
+    return this.#windows;
   }
 
   /** The reply that the call gets without running; undefined if it has to run. */
