@@ -1,5 +1,6 @@
 /** The writes of batches under the rules of a table. The caller undoes one that fails. */
 import { type RecordBatch, Schema } from "apache-arrow";
+import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
@@ -54,12 +55,24 @@ export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean
   } else {
     if (olds !== undefined) yield* wait(store.guardRange(table.name, ALL_ROWS));
     const byKey = { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true };
-    yield* wait(store.add(table.name, rows, byKey, isUpsert));
+    yield* wait(store.add(table.name, withUnknownColumns(rows, given), byKey, isUpsert));
   }
   if (olds === undefined || !table.mayLoseValues) return;
   const read = table.readerOf(rows);
   const moves = olds.flatMap((old, row) => (old ? [{ old, now: withMissingCells(read(row), old) }] : []));
   yield* cascade(store, obligations, table, moves);
+}
+
+/** TB-3: the nulls of a column that the table lacks still count if another transaction adds it. */
+function withUnknownColumns(rows: RecordBatch, given: RecordBatch): RecordBatch {
+  const unknown = [...given.schema.names.keys()].filter(
+    (i) => !rows.schema.names.includes(given.schema.names[i]!),
+  );
+  if (unknown.length === 0) return rows;
+  return batchOfColumns(
+    new Schema([...rows.schema.fields, ...unknown.map((i) => given.schema.fields[i]!)], rows.schema.metadata),
+    [...rows.data.children, ...unknown.map((i) => given.data.children[i]!)],
+  );
 }
 
 function* writeChanges({ store, table, policy }: RowWrite, changes: BatchChanges): Flow<void> {

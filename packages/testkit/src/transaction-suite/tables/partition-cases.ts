@@ -1,13 +1,23 @@
 /** Partitioned and copied tables for one writer (docs/internals/spec/partitions.md). */
 import assert from "node:assert/strict";
-import { rowType, serial, type TransactionContext, uuid } from "@khonsu/core";
+import { optional, rowType, serial, type TransactionContext, uuid } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { batchTableOf, keyIndexOf, transferOf } from "@khonsu/core/tables";
 import { type Cases, keysOf, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
 import { LEVELS } from "./families.ts";
 import { VIOLATED } from "./orders.ts";
-import { layoutFaults, openSales, PlainSale, rowsIn, SALES, Sale, salesOf, saleType } from "./shops.ts";
+import {
+  layoutFaults,
+  openSales,
+  PlainSale,
+  rowsIn,
+  SALE_COLUMNS,
+  SALES,
+  Sale,
+  salesOf,
+  saleType,
+} from "./shops.ts";
 
 type Use = (tx: TransactionContext, name: string) => Promise<unknown>;
 
@@ -178,6 +188,21 @@ export const PARTITION_CASES: Cases = {
       await stores.settle(writer.commit());
     }
     assert.equal(await run(stores, (tx) => salesOf(tx).count({ prefix: [1] })), 9);
+  },
+
+  "PT-1: a batch sets a column to null that another transaction has added meanwhile": async (stores) => {
+    await openSales(stores);
+    const Wide = rowType({ ...SALE_COLUMNS, extra: optional(new Int32()) }, { key: ["shop", "id"] });
+    const row = { shop: 1, id: 1, note: null, extra: null };
+    const writer = stores.second.begin({ isolation: "repeatable-read", onConflict: "replace" });
+    await stores.settle(Promise.resolve(salesOf(writer).get([0, 0])));
+    await stores.settle(Promise.resolve(writer.upsert("sales", Wide.toBatch([row]))));
+    await run(stores, async (tx) => {
+      await tx.defineTable("sales", Wide);
+      await tx.table("sales", Wide).update([1, 1], { extra: 7 });
+    });
+    await stores.settle(writer.commit());
+    assert.deepEqual(await run(stores, (tx) => tx.table("sales", Wide).get([1, 1])), row);
   },
 
   "PT-2: a batch without rows is checked like any other": async (stores) => {
