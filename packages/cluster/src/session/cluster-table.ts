@@ -35,7 +35,7 @@ import {
 } from "@khonsu/core/tables";
 import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
-import { tableMetadata } from "./partitions/open-partition.ts";
+import { metadataOfTable } from "./partitions/table-metadata.ts";
 import { rowOfTable } from "./partitions/table-values.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
 import { localHandle } from "./tables/local-table.ts";
@@ -426,8 +426,8 @@ export class ClusterTable<
 
   #handleFor(operation: TableOperation, given: SomeRowType | undefined): AnyTable {
     const [name, policy] = [this.#name, this.#policy];
-    const type = (given ??
-      rowTypeOf(name, tableMetadata(operation, name), policy.keyColumn)) as SomeRowType<Row>;
+    const metadata = () => operation.awaited("metadata", () => metadataOfTable(this.#state, name));
+    const type = (given ?? rowTypeOf(name, metadata(), policy.keyColumn)) as SomeRowType<Row>;
     return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
   }
 

@@ -31,15 +31,6 @@ export function partitionMetadata(
   return metadata!;
 }
 
-/** That of any table, from a partition if the transaction uses its shard (PT-3). @throws MissingRead */
-export function tableMetadata(operation: TableOperation, name: string): TableMetadata | undefined {
-  const { state } = operation;
-  const layout = state.layoutOf(name);
-  const key = layout && state.layouts.nearby(layout);
-  if (key !== undefined) return partitionMetadata(operation, layout!, key);
-  return operation.awaited("metadata", () => ownMetadata(state, name));
-}
-
 /** A blind write to a table without rules fetches nothing, since the commit checks the layout. */
 export function openPartition(
   operation: TableOperation,
