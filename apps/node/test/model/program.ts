@@ -1,16 +1,30 @@
 /** The seeded programs of the model test. */
 import type { Random } from "@khonsu/testkit/values";
 
-/** `declared` has a definition with `INDEXES` and one of `KEYS`. `plain` has none, and is used by `id`. */
+/** `declared` has a definition with indexes and one of `KEYS`. `plain` has none, and is used by `id`. */
 export const TABLES = ["t/declared", "t/plain"] as const;
 
 export type TableName = (typeof TABLES)[number];
 
-export const INDEXES = { byN: { on: ["n"] }, byNU: { on: ["n", "u"] }, byU: { on: ["u"], unique: true } };
+export const indexesWith = (columns: readonly string[]) => ({
+  byN: { on: ["n"] },
+  byNU: { on: ["n", "u"] },
+  byU: { on: ["u", ...columns], unique: true },
+});
 
 export const KEYS = { integer: ["id"], text: ["k"], composite: ["k", "id"] } as const;
 
 export type KeyKind = keyof typeof KEYS;
+
+/** A partitioned table needs the first column of its key in each unique index (PT-5). */
+export function uniqueWith({ keyKind, isPartitioned }: Pick<ProgramOptions, "keyKind" | "isPartitioned">) {
+  return isPartitioned === true ? KEYS[keyKind].slice(0, 1) : [];
+}
+
+/** The partitions of the declared table, by the first column of its key. */
+export type Layout =
+  | { readonly kind: "none" }
+  | { readonly kind: "partitioned" | "copied"; readonly partitions: number };
 
 /** The column `k` of a row. In a composite key, several rows share a value. */
 export function textOf(kind: KeyKind, id: number): string {
@@ -105,6 +119,8 @@ export type Action =
   /** Through Flight or the command line, if the store supports them. */
   | { readonly kind: "load"; readonly step: BatchStep }
   | { readonly kind: "restart" }
+  /** Open snapshots and live queries continue across it. */
+  | { readonly kind: "convert"; readonly layout: Layout }
   /** Changes the schema, changes rows and changes the schema back, with restarts in between. */
   | {
       readonly kind: "alter";
@@ -136,11 +152,13 @@ export interface ProgramOptions {
   readonly keyKind: KeyKind;
   /** Whether the declared table has thousands of rows during some of the actions. */
   readonly hasManyRows?: boolean;
+  /** Whether the declared table is partitioned, copied and joined again in turn. */
+  readonly isPartitioned?: boolean | undefined;
 }
 
 export function generateProgram(
   random: Random,
-  { length, schemaChanges, keyKind, hasManyRows = false }: ProgramOptions,
+  { length, schemaChanges, keyKind, hasManyRows = false, isPartitioned = false }: ProgramOptions,
 ): Action[] {
   let nextId = IDS;
   let races = 0;
@@ -267,14 +285,30 @@ export function generateProgram(
   for (let i = schemaChanges; i > 0; i--)
     actions.splice(Math.floor((i * length) / (schemaChanges + 1)), 0, alter(first + i));
   const all = withWideBatches(random, hasManyRows ? withManyRows(random, actions) : actions);
-  return [...fill, ...withRefusalsAndNulls(random, all)];
+  if (!isPartitioned) return [...fill, ...withRefusalsAndNulls(random, all, true)];
+  return withConversions(random, [...fill, ...withRefusalsAndNulls(random, all, false)]);
+}
+
+/** Each kind of layout follows each other one. Most actions meet a partitioned table. */
+const LAYOUTS = ["partitioned", "copied", "none", "partitioned", "partitioned", "none", "copied"] as const;
+const ACTIONS_PER_LAYOUT = { partitioned: 12, copied: 6, none: 2 };
+
+function withConversions(random: Random, actions: readonly Action[]): Action[] {
+  let [turn, left] = [0, random.below(3)];
+  return actions.flatMap((action): Action[] => {
+    if (left-- > 0) return [action];
+    const kind = LAYOUTS[turn++ % LAYOUTS.length]!;
+    left = ACTIONS_PER_LAYOUT[kind];
+    const layout = kind === "none" ? { kind } : { kind, partitions: random.pick([1, 2, 4, 4, 8]) };
+    return [{ kind: "convert", layout }, action];
+  });
 }
 
 function alone(step: Step): Action {
   return { kind: "transaction", steps: [step], isolation: "repeatable-read", isAborted: false };
 }
 
-function withRefusalsAndNulls(random: Random, actions: readonly Action[]): Action[] {
+function withRefusalsAndNulls(random: Random, actions: readonly Action[], hasUniqueU: boolean): Action[] {
   const refusals = (table: TableName) =>
     REFUSED_CALLS.slice(0, table === "t/plain" ? 2 : undefined).map(
       (call): Step => ({ table, kind: "refused", call, row: { id: random.below(IDS), n: NS, u: null } }),
@@ -297,7 +331,8 @@ function withRefusalsAndNulls(random: Random, actions: readonly Action[]): Actio
     });
     const { id, n, u } = rows[0]!;
     const refused: Step[] = [{ table, kind: "insert", row: { id, n, u: null } }];
-    if (table === "t/declared") refused.push({ table, kind: "update", id: rows[1]!.id, changes: { u } });
+    if (table === "t/declared" && hasUniqueU)
+      refused.push({ table, kind: "update", id: rows[1]!.id, changes: { u } });
     return [
       alone({ table, kind: "upsert", rows }),
       { kind: "column race", table, refused: refusals(table), writers },

@@ -5,17 +5,21 @@ import type { OpenTransaction, TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
 import { Random } from "@khonsu/testkit/values";
 import { Field, Int32, Schema } from "apache-arrow";
+import { keysOf } from "../../../../packages/testkit/src/transaction-suite/steps.ts";
+import { layoutFaults } from "../../../../packages/testkit/src/transaction-suite/tables/shops.ts";
 import { Calls } from "./calls.ts";
 import {
   type Action,
   type BatchStep,
   generateProgram,
-  INDEXES,
+  indexesWith,
   KEYS,
+  type Layout,
   type ProgramOptions,
   type Step,
   TABLES,
   type TableName,
+  uniqueWith,
   type WholeRow,
 } from "./program.ts";
 import { type Results, retriedResults } from "./retried-results.ts";
@@ -23,6 +27,7 @@ import { Steps, violation } from "./run-step.ts";
 import { ABORTED, type Expectation, SqliteModel, VIOLATED } from "./sqlite-model.ts";
 import type { Commit, Events, Subject } from "./subjects.ts";
 import { type Columns, EXTRA, TableValues, withExtra, withoutExtra } from "./table-values.ts";
+import { WatchedTables } from "./watched-tables.ts";
 
 /** It shares the shard of the tables, since a watch orders only the commits of one shard. */
 const MARKER = "t/marker";
@@ -64,9 +69,10 @@ class Run {
   readonly #values: TableValues;
   readonly #steps: Steps;
   readonly #calls: Calls;
-  readonly #model = new SqliteModel();
-  /** The tables as a consumer of the watch knows them. */
-  readonly #watched = new Map<string, Map<number, WholeRow>>();
+  readonly #model: SqliteModel;
+  readonly #indexes: ReturnType<typeof indexesWith>;
+  #layout: Layout = { kind: "none" };
+  readonly #watched: WatchedTables;
   #watch: Events | undefined;
   #snapshots: Snapshot[] = [];
   #live: { readonly step: Step; readonly query: Results; result?: unknown }[] = [];
@@ -76,6 +82,9 @@ class Run {
     this.#calls = new Calls(subject);
     this.#values = values;
     this.#steps = new Steps(subject, values);
+    this.#watched = new WatchedTables(values);
+    this.#model = new SqliteModel(values.keyKind, uniqueWith(values.columns));
+    this.#indexes = indexesWith(uniqueWith(values.columns));
   }
 
   async begin(): Promise<void> {
@@ -85,7 +94,7 @@ class Run {
     });
     await this.#transact(async (tx) => {
       for (const table of TABLES) tx.write(table, this.#steps.input([]));
-      await tx.defineTable("t/declared", { key: KEYS[this.#values.keyKind], indexes: INDEXES });
+      await tx.defineTable("t/declared", { key: KEYS[this.#values.keyKind], indexes: this.#indexes });
     });
   }
 
@@ -111,7 +120,10 @@ class Run {
     else if (action.kind === "sql") await this.#statement(action.text);
     else if (action.kind === "load") await this.#load(action.step);
     else if (action.kind === "alter") await this.#alter(action);
+    else if (action.kind === "convert") await this.#convert(action.layout);
     else await this.#restart();
+    if (readsWhole && this.#values.columns.isPartitioned === true)
+      assert.deepEqual(await this.#transact((tx) => layoutFaults(tx, "t/declared")), []);
     await this.#followWatch();
     await this.#followLive();
     await this.#readSnapshots((snapshot) => snapshot.actions-- === 0);
@@ -123,9 +135,21 @@ class Run {
         rows,
         expected.map((row) => this.#values.stored(row)),
       );
-      const watched = [...this.#watched.get(table)!.values()].sort((a, b) => a.id - b.id);
-      assert.deepEqual(watched, expected, `The watch of ${table} differs`);
+      assert.deepEqual(this.#watched.rowsOf(table), expected, `The watch of ${table} differs`);
     }
+  }
+
+  async #convert(layout: Layout): Promise<void> {
+    const partitionBy = layout.kind === "copied" ? [] : uniqueWith(this.#values.columns);
+    const options =
+      layout.kind === "none" ? { partitionBy: null } : { partitionBy, partitions: layout.partitions };
+    await this.#transact((tx) => tx.alterTable("t/declared", options));
+    this.#layout = layout;
+  }
+
+  /** PT-7: no policy resolves a conflict of its rows. */
+  #isCopied(table: TableName): boolean {
+    return table === "t/declared" && this.#layout.kind === "copied";
   }
 
   async #readWhole(table: TableName): Promise<WholeRow[]> {
@@ -170,6 +194,9 @@ class Run {
     const tx = this.#subject.store.begin({ isolation: "repeatable-read" });
     // In a cluster, the first read takes the snapshot.
     await this.#subject.settle(Promise.resolve(tx.has(MARKER)));
+    // TX-59: a shard that is first read later may count the next commit as an earlier one.
+    if (this.#values.columns.isPartitioned === true)
+      await this.#subject.settle(keysOf(tx, { prefix: "none" }));
     return tx;
   }
 
@@ -193,11 +220,9 @@ class Run {
       () => late.ignoredKeys,
       (error) => error.code,
     );
-    assert.deepEqual(
-      outcome,
-      { fail: "KHONSU_WRITE_CONFLICT", ignore: [first.table], replace: [] }[onConflict],
-    );
-    this.#model.transaction(onConflict === "replace" ? [first, second] : [first], false);
+    const applied = this.#isCopied(first.table) ? "fail" : onConflict;
+    assert.deepEqual(outcome, { fail: "KHONSU_WRITE_CONFLICT", ignore: [first.table], replace: [] }[applied]);
+    this.#model.transaction(applied === "replace" ? [first, second] : [first], false);
   }
 
   async #refusals({ refused, remedy }: Extract<Action, { kind: "refusals" }>): Promise<void> {
@@ -241,6 +266,7 @@ class Run {
   async #columnRace({ table, refused, writers }: Extract<Action, { kind: "column race" }>): Promise<void> {
     const subject = this.#subject;
     const isDeclared = table === "t/declared";
+    if (this.#isCopied(table)) await this.#convert({ kind: "partitioned", partitions: 4 });
     const open = [];
     for (const { steps, isolation } of writers) {
       const options = { isolation, onConflict: "replace" };
@@ -302,7 +328,10 @@ class Run {
     const [apply, undo] = {
       "drop indexes": [
         () => this.#transact((tx) => tx.alterTable(table, { dropIndexes: ["byN", "byNU"] })),
-        () => this.#transact((tx) => tx.defineTable(table, { key, indexes: INDEXES }, { reuseNames: true })),
+        () =>
+          this.#transact((tx) =>
+            tx.defineTable(table, { key, indexes: this.#indexes }, { reuseNames: true }),
+          ),
       ],
       "add column": [alter(table, "add column extra double default 1.5"), alter(table, "drop column extra")],
       "rename table": [
@@ -325,8 +354,7 @@ class Run {
     await this.#transaction({ kind: "transaction", steps, isolation: "repeatable-read", isAborted: false });
     await undo!();
     await subject.restart();
-    this.#watched.set(table, new Map((await this.#readWhole(table)).map((row) => [row.id, row])));
-    await this.#startWatch();
+    await this.#resumeWatch(table);
   }
 
   async #statement(text: string): Promise<void> {
@@ -358,8 +386,17 @@ class Run {
   async #restart(): Promise<void> {
     await this.pause();
     await this.#subject.restart();
-    await this.#startWatch();
+    await this.#resumeWatch();
     await this.#calls.resendAll();
+  }
+
+  /** The last watch may have ended before it reported a conversion, which leaves the rows as they are. */
+  async #resumeWatch(changed?: TableName): Promise<void> {
+    for (const table of TABLES) {
+      if (table === changed || (table === "t/declared" && this.#values.columns.isPartitioned === true))
+        await this.#transact((tx) => this.#watched.load(tx, table));
+    }
+    await this.#startWatch();
   }
 
   async #startWatch(): Promise<void> {
@@ -368,26 +405,21 @@ class Run {
     await this.#subject.settle(Promise.resolve(watch.started));
   }
 
-  /** Applies the events up to a marker that is committed now. */
+  /**
+   * Applies the events up to a marker that is committed now. Those of partitions in other shards may follow
+   * it, so a watch that has missed one makes the test run out of time.
+   */
   async #followWatch(): Promise<void> {
     await this.#transact((tx) => tx.write(MARKER, this.#values.narrow["t/plain"].toBatch([])));
-    for (;;) {
+    const mayLag = () =>
+      this.#values.columns.isPartitioned === true &&
+      !isDeepStrictEqual(this.#watched.rowsOf("t/declared"), this.#model.rows("t/declared"));
+    for (let isMarked = false; !isMarked || mayLag(); ) {
       const { value } = await this.#subject.settle(this.#watch!.next());
       for (const change of (value as Commit).changes) {
-        if (change.key === MARKER) return;
-        const { key, rows } = change;
+        if (change.key === MARKER) isMarked = true;
         // An app keeps the outcomes of its calls beside the tables.
-        if (key.includes("khonsu.")) continue;
-        if (rows === undefined) this.#watched.set(key, new Map());
-        const table = this.#watched.get(key)!;
-        const put = rows === undefined ? change.batch : rows.put;
-        if (put !== undefined && put.numRows > 0)
-          for (const row of this.#values.check(withoutExtra(put))) table.set(row.id, row);
-        for (const deleted of rows?.deletedKeys ?? []) {
-          const isDeleted = (id: number) =>
-            isDeepStrictEqual(this.#values.keyOf(key as TableName, id), [deleted].flat());
-          table.delete([...table.keys()].find(isDeleted)!);
-        }
+        else if (!change.key.includes("khonsu.")) this.#watched.apply(change);
       }
     }
   }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { MergeOptions, TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "apache-arrow";
-import { KEYS, type Range, type Step, type WholeRow } from "./program.ts";
+import { KEYS, type Range, type Step, uniqueWith, type WholeRow } from "./program.ts";
 import { ABORTED, type Expectation, REFUSED, VIOLATED } from "./sqlite-model.ts";
 import type { Subject } from "./subjects.ts";
 import { type TableValues, withExtra } from "./table-values.ts";
@@ -62,7 +62,8 @@ export class Steps {
         return plain(row);
       }
       case "find":
-        return plain(await table.by("byU").get(step.u));
+        if (values.columns.isPartitioned !== true) return plain(await table.by("byU").get(step.u));
+        return plain((await table.by("byU").page({ prefix: [step.u], limit: 1 })).rows[0]);
       case "delete":
         return table.delete(keyOf(step.id));
       case "insert":
@@ -76,7 +77,8 @@ export class Steps {
           .update(keyOf(step.id), values.changesOf(step.id, step.changes.stamp!) as never);
       case "refused": {
         // Each call also has a valid part, which must not take effect.
-        const indexes = { oneN: { on: ["n"], unique: true }, byExtra: { on: ["extra"] } };
+        const on = ["n", ...uniqueWith(values.columns)];
+        const indexes = { oneN: { on, unique: true }, byExtra: { on: ["extra"] } };
         const call = {
           insert: () => extended().insert({ ...values.stored(step.row), extra: 1 }),
           update: () => extended().update(keyOf(step.row.id), { n: step.row.n, extra: 1 } as never),

@@ -1,6 +1,6 @@
 /** The expected results of a program, from SQLite. */
 import { DatabaseSync } from "node:sqlite";
-import type { Range, Row, Step, TableName, WholeRow } from "./program.ts";
+import type { KeyKind, Range, Row, Step, TableName, WholeRow } from "./program.ts";
 
 export const VIOLATED = "KHONSU_CONSTRAINT_VIOLATED";
 export const REFUSED = "refused for the column extra";
@@ -17,9 +17,12 @@ export interface Expectation {
 export class SqliteModel {
   readonly #db = new DatabaseSync(":memory:");
 
-  constructor() {
+  /** @param uniqueWith the further columns of the unique index. Only in a composite key do rows share one. */
+  constructor(keyKind: KeyKind, uniqueWith: readonly string[]) {
+    const unique = uniqueWith.length === 0 ? "u" : keyKind === "composite" ? "u, id >> 2" : "u, id";
     this.#db.exec(`
-      create table "t/declared" (id integer primary key, n integer, u text unique, k text, stamp integer);
+      create table "t/declared" (id integer primary key, n integer, u text, k text, stamp integer);
+      create unique index by_u on "t/declared" (${unique});
       create table "t/plain" (id integer primary key, n integer, u text, k text, stamp integer)`);
   }
 
@@ -62,7 +65,7 @@ export class SqliteModel {
       case "get":
         return this.#all(`select id, n, u from ${table} where id = ?`, step.id)[0];
       case "find":
-        return this.#all(`select id, n, u from ${table} where u = ?`, step.u)[0];
+        return this.#all(`select id, n, u from ${table} where u = ? order by id`, step.u)[0];
       case "delete":
         return void this.#run(`delete from ${table} where id = ?`, step.id);
       case "insert":

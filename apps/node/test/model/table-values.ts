@@ -27,6 +27,7 @@ export interface Columns {
   readonly keyKind: KeyKind;
   /** Default: a few random types. */
   readonly hasEveryType?: boolean | undefined;
+  readonly isPartitioned?: boolean | undefined;
 }
 
 export class TableValues {
@@ -43,8 +44,8 @@ export class TableValues {
   readonly #single: readonly AnyType[];
   readonly #descriptions = new Map<string, readonly string[]>();
 
-  constructor({ seed, keyKind, hasEveryType }: Columns) {
-    this.columns = { seed, keyKind, hasEveryType };
+  constructor({ seed, keyKind, hasEveryType, isPartitioned }: Columns) {
+    this.columns = { seed, keyKind, hasEveryType, isPartitioned };
     this.keyKind = keyKind;
     this.#generator = new TableGenerator(seed, hasEveryType ? { columns: EVERY_TYPE } : {});
     const columns = [...this.#generator.schema.fields.slice(1), LONG_TEXT].map(({ name, type }) => [

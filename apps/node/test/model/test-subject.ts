@@ -15,22 +15,27 @@ interface Size extends Omit<ProgramOptions, "keyKind"> {
 
 export function testSubject(name: string, open: (seed: number) => Promise<Subject>, size: Size): void {
   const seeds = Array.from({ length: size.seeds }, (_, at) => FIRST_SEED + at);
-  test.each(seeds)(`${name} agrees with SQLite, seed %i`, async (seed) => {
+  const agrees = (isPartitioned: boolean) => async (seed: number) => {
     const subject = await open(seed);
     const keyKind = KEY_KINDS[seed % KEY_KINDS.length]!;
     try {
       await runProgram(subject, seed, {
         ...size,
         keyKind,
+        isPartitioned,
         hasManyRows: seed % 4 === 2,
         hasEveryType: seed % 4 === 3,
       });
     } finally {
       await subject.close();
     }
-  });
-  test.each(seeds)(`${name} has the rules of SQLite, seed %i`, async (seed) => {
+  };
+  const hasRules = (isPartitioned: boolean) => async (seed: number) => {
     const subject = await open(seed);
-    await runRules(subject, seed, 2 * size.length).finally(() => subject.close());
-  });
+    await runRules(subject, { seed, length: 2 * size.length, isPartitioned }).finally(() => subject.close());
+  };
+  test.each(seeds)(`${name} agrees with SQLite, seed %i`, agrees(false));
+  test.each(seeds)(`${name} agrees with SQLite, with partitions, seed %i`, agrees(true));
+  test.each(seeds)(`${name} has the rules of SQLite, seed %i`, hasRules(false));
+  test.each(seeds)(`${name} has the rules of SQLite, with partitions, seed %i`, hasRules(true));
 }

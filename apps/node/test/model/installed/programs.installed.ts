@@ -36,10 +36,15 @@ async function installedApp(): Promise<Subject> {
 
 const FIRST_SEED = Number(process.env.KHONSU_SEED ?? 1);
 
-test.for(Object.keys(KEYS) as KeyKind[])("an app agrees with SQLite, %s keys", async (keyKind) => {
+const PROGRAMS = [
+  ...(Object.keys(KEYS) as KeyKind[]).map((keyKind) => [keyKind, false] as const),
+  ["composite", true] as const,
+];
+
+test.for(PROGRAMS)("an app agrees with SQLite, %s keys, partitions: %s", async ([keyKind, isPartitioned]) => {
   const subject = await installedApp();
   const seed = FIRST_SEED + Object.keys(KEYS).indexOf(keyKind);
   // A change of the schema has one reload and one restart.
-  const size = { length: 30, schemaChanges: 1 };
+  const size = { length: 30, schemaChanges: 1, isPartitioned };
   await runProgram(subject, seed, { ...size, keyKind, hasEveryType: seed % 3 === 0 }).finally(subject.close);
 });

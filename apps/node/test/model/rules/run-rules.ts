@@ -2,12 +2,13 @@
  * Runs seeded writes on tables with rules, in a store and in SQLite, and compares their outcomes and rows.
  */
 import { DatabaseSync } from "node:sqlite";
-import type { TransactionContext } from "@khonsu/core";
+import type { AlterOptions, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { defineTables } from "@khonsu/core/tables";
 import { sql } from "@khonsu/sql";
 import { Random } from "@khonsu/testkit/values";
 import { expect } from "vitest";
+import { layoutFaults } from "../../../../../packages/testkit/src/transaction-suite/tables/shops.ts";
 import { Calls } from "../calls.ts";
 import { VIOLATED } from "../sqlite-model.ts";
 import type { Subject } from "../subjects.ts";
@@ -95,6 +96,11 @@ function outcomeInSqlite(db: DatabaseSync, steps: readonly Step[]): typeof VIOLA
   }
 }
 
+/** The engine itself refuses a duplicate that ON CONFLICT does not resolve, with its own code. */
+const isViolation = (error: unknown) =>
+  codeOf(error) === VIOLATED ||
+  (codeOf(error) === "KHONSU_SQL_INVALID" && String(error).includes("UNIQUE constraint violation"));
+
 /** Khonsu may find a duplicate of these only at the commit, so a later step must not remove it. */
 const isVerifiedLate = ({ kind }: Step) => kind === "upsert" || kind === "append";
 
@@ -109,12 +115,25 @@ function comparable(name: Name, rows: readonly object[]): string[] {
   return rows.map((row) => JSON.stringify({ ...row, ...(name === "leaves" && { id: undefined }) })).sort();
 }
 
-/** @param call runs a transaction in an app of another process */
+/** The unique index of the parents lacks their key, so that table can only be copied (PT-5). */
+function layoutFor(random: Random, name: Name): AlterOptions {
+  if (random.chance(6)) return { partitionBy: null };
+  const isCopied = name === "parents" || random.chance(4);
+  return { partitionBy: isCopied ? [] : ["id"], partitions: random.pick([1, 2, 4, 4]) };
+}
+
+interface RulesOptions {
+  readonly seed: number;
+  readonly length: number;
+  /** Whether each table gets partitions, which change now and then. */
+  readonly isPartitioned: boolean;
+  /** Runs a transaction in an app of another process. */
+  readonly call?: (steps: readonly Step[]) => Promise<unknown>;
+}
+
 export async function runRules(
   subject: Subject,
-  seed: number,
-  length: number,
-  call?: (steps: readonly Step[]) => Promise<unknown>,
+  { seed, length, isPartitioned, call }: RulesOptions,
 ): Promise<void> {
   const random = new Random(seed);
   using db = new DatabaseSync(":memory:");
@@ -139,11 +158,17 @@ export async function runRules(
 
   const seen = { violations: 0, leaves: new Set<number>(), gone: new Set<number>() };
   for (let number = 1; number <= length; number++) {
+    for (const name of isPartitioned ? NAMES : []) {
+      if (number > 1 && !random.chance(16)) continue;
+      const options = layoutFor(random, name);
+      expect(await transact((tx) => layoutFaults(tx, KEYS[name]))).toEqual([]);
+      await transact(async (tx) => tx.alterTable(KEYS[name], options));
+    }
     const steps = transactionOf(random);
     const label = `seed ${seed}, transaction ${number}: ${steps.flatMap(statementsOf).join("; ")}`;
     const outcome = await perform(steps).then(
       () => undefined,
-      (error: unknown) => (codeOf(error) === VIOLATED ? VIOLATED : error),
+      (error: unknown) => (isViolation(error) ? VIOLATED : error),
     );
     expect(outcome, label).toBe(outcomeInSqlite(db, steps));
     if (outcome !== undefined) seen.violations++;
@@ -163,6 +188,7 @@ export async function runRules(
       label,
     ).toEqual([]);
   }
+  for (const name of NAMES) expect(await transact((tx) => layoutFaults(tx, KEYS[name]))).toEqual([]);
   expect(seen.violations).toBeGreaterThan(0);
   expect(seen.violations).toBeLessThan(length);
 }
