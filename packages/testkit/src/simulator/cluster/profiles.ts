@@ -19,6 +19,8 @@ export interface Profile {
   readonly hasCalls?: boolean;
   /** Whether the nodes run the jobs of an app, which further clients add and cancel. */
   readonly hasJobs?: boolean;
+  /** Whether that app has one partitioned table, and routes that name its partitions. */
+  readonly hasPartitionRoutes?: boolean;
   /** Whether disks and heaps fill up. No operator restarts a node whose disk has run out of space. */
   readonly measuresRoom?: boolean;
   /** Whether every run loses the data of one node, and checks when nodes become ready. */
@@ -209,6 +211,29 @@ const PARTITIONS: Profile = {
   thinkMs: undefined,
   faultsMs: [1500, 3000],
   restores: 0.01,
+};
+
+/** The faults of the profiles with an app. */
+const WITH_APP: Profile = {
+  ...BROAD,
+  faults: { ...DELAYS, crash: 6, partition: 6, target: 6 },
+  targetFaults: { transfer: 1, shift: 2 },
+  mayLose: false,
+  transactions: [20, 30],
+  faultsMs: [2000, 4000],
+};
+
+const CALLS: Profile = {
+  ...WITH_APP,
+  about: "functions are called and resent, amid crashes, partitions and splits (AP-2, AP-7, AP-15)",
+  hasCalls: true,
+};
+
+const JOBS: Profile = {
+  ...WITH_APP,
+  about: "jobs and actions run and are cancelled, amid crashes, partitions and splits (AP-38 to AP-44)",
+  hasJobs: true,
+  faults: { ...WITH_APP.faults, target: 8 },
 };
 
 const TABLE = {
@@ -529,25 +554,19 @@ const TABLE = {
     checkpointEntries: [200, 1_000],
     restores: 0.002,
   },
-  calls: {
-    ...BROAD,
-    about: "functions are called and resent, amid crashes, partitions and splits (AP-2, AP-7, AP-15)",
-    hasCalls: true,
-    faults: { ...DELAYS, crash: 6, partition: 6, target: 6 },
-    targetFaults: { transfer: 1, shift: 2 },
-    mayLose: false,
-    transactions: [20, 30],
-    faultsMs: [2000, 4000],
+  calls: CALLS,
+  jobs: JOBS,
+  "partition-calls": {
+    ...CALLS,
+    about: "calls on the routes of partitions, whose number changes (AP-47, AP-48)",
+    hasPartitionRoutes: true,
+    shardsMin: 2,
   },
-  jobs: {
-    ...BROAD,
-    about: "jobs and actions run and are cancelled, amid crashes, partitions and splits (AP-38 to AP-44)",
-    hasJobs: true,
-    faults: { ...DELAYS, crash: 6, partition: 6, target: 8 },
-    targetFaults: { transfer: 1, shift: 2 },
-    mayLose: false,
-    transactions: [20, 30],
-    faultsMs: [2000, 4000],
+  "partition-jobs": {
+    ...JOBS,
+    about: "jobs on the routes of partitions, whose number changes (AP-47, AP-48)",
+    hasPartitionRoutes: true,
+    shardsMin: 2,
   },
   outage: {
     ...BROAD,

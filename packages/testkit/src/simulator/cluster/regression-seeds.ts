@@ -39,6 +39,10 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     found:
       "reads of rows went to a new shard without their feature version, and no replica could decode them",
   },
+  {
+    seed: "partition-updates:a-18",
+    found: "under read committed, a conversion hid a change since the read of a row",
+  },
   { seed: "130626cc11ba-203", found: "all bootstrap nodes left, and the simulated clients tried no other" },
   {
     seed: "112c32c3edc5-290",

@@ -141,8 +141,9 @@ class ClusterSimulation {
     }
     if (PROFILES[plan.setup.profile].hasPartitions)
       this.#partitions = new PartitionClients(cluster, plan.setup.valueSeed);
-    if (PROFILES[plan.setup.profile].hasCalls) this.#calls = new CallClients(cluster, plan.setup.valueSeed);
-    if (PROFILES[plan.setup.profile].hasJobs) this.#jobs = new JobClients(cluster, plan.setup.valueSeed);
+    const { hasCalls, hasJobs, hasPartitionRoutes = false } = PROFILES[plan.setup.profile];
+    if (hasCalls) this.#calls = new CallClients(cluster, plan.setup.valueSeed, hasPartitionRoutes);
+    if (hasJobs) this.#jobs = new JobClients(cluster, plan.setup.valueSeed, hasPartitionRoutes);
     const ids = Array.from({ length: nodes }, (_, index) => index + 1);
     const atlas = new FaultAtlas(this.#prng.split("atlas"), { nodes: ids, damagedMax: 1, wipes });
     const surface = faultSurface(cluster, atlas, (node) => this.#restart(node));

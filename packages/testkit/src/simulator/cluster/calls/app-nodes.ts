@@ -1,7 +1,7 @@
 // Runs an app in each process of a simulated cluster, and carries calls to it from clients and other nodes.
 // The processes run different versions. A call or its reply may be lost, and a copy may arrive much later.
 
-import { type App, type CallRequest, type RunningApp, startApp } from "@khonsu/app";
+import { type CallRequest, type RunningApp, startApp } from "@khonsu/app";
 import {
   ClientOrder,
   type ForwardedCall,
@@ -15,8 +15,9 @@ import { isKhonsuError } from "@khonsu/core";
 import { ensure } from "../../failure.ts";
 import type { Prng } from "../../prng.ts";
 import type { NodeProcess } from "../node-machine.ts";
+import type { ShopTables } from "../shop-tables.ts";
 import type { TestCluster } from "../test-cluster.ts";
-import { listApp, ROUTES } from "./list-app.ts";
+import { listApp, routesOf } from "./list-app.ts";
 
 const EPOCH_MS = 1_700_000_000_000;
 /** A sender gives up after this many milliseconds. */
@@ -25,7 +26,6 @@ const SILENCE_MS = 1500;
 export const RETENTION_MS = 1200;
 
 interface Served {
-  readonly app: App;
   readonly running: RunningApp;
   readonly forwarder: Forwarder;
 }
@@ -41,13 +41,15 @@ export class AppNodes {
   faultRate: number;
   readonly #cluster: TestCluster;
   readonly #prng: Prng;
+  readonly #lists: ShopTables;
   /** How much faster the apps' wall clocks run. Only then do periods of routes end within a run. */
   readonly #speed: number;
   /** Undefined while the app starts. */
   readonly #served = new WeakMap<NodeProcess, Served | undefined>();
 
-  constructor(cluster: TestCluster, prng: Prng) {
+  constructor(cluster: TestCluster, prng: Prng, lists: ShopTables) {
     this.#cluster = cluster;
+    this.#lists = lists;
     this.#prng = prng;
     this.#speed = prng.pick([1, 500]);
     this.faultRate = prng.pick([0.02, 0.1, 0.2]);
@@ -80,7 +82,7 @@ export class AppNodes {
         order.noteReply(UNAVAILABLE);
         return UNAVAILABLE;
       }
-      const definition = served.app.functions[request.name]!;
+      const definition = served.running.findFunction(request.name)!;
       if (definition.kind === "query") return respond(served, request);
       if (order.isSuspended) return OUT_OF_ORDER;
       const route = routeFor(definition.route, request.args);
@@ -138,7 +140,8 @@ export class AppNodes {
   async #start(self: number, runtime: NodeProcess): Promise<void> {
     const cluster = this.#cluster;
     const node = cluster.node(self);
-    const app = listApp(this.#prng.pick(ROUTES), (ms) => new Promise((end) => runtime.schedule(ms, end)));
+    const route = this.#prng.pick(routesOf(this.#lists));
+    const app = listApp(this.#lists, route, (ms) => new Promise((end) => runtime.schedule(ms, end)));
     const running = await startApp(app, node.session(), {
       runtime,
       wallClock: () => this.wallClock(self),
@@ -154,18 +157,20 @@ export class AppNodes {
       nodeOf: (key) => node.replicaOf(node.router.placement.shardOf(key))?.consensus.status().leader,
       send: (to, body) =>
         new Promise((resolve, reject) => {
-          const serve = ({ app, forwarder, running }: Served) =>
-            serveForwarded(body, (call) => forwarder.respondToPeer(call, app.functions[call.name]!, running));
+          const serve = ({ forwarder, running }: Served) =>
+            serveForwarded(body, (call) =>
+              forwarder.respondToPeer(call, running.findFunction(call.name)!, running),
+            );
           this.#exchange(self, to, serve, "").then(
             (response) => runtime.run(() => resolve(response)),
             (error) => runtime.run(() => reject(error)),
           );
         }),
     });
-    this.#served.set(runtime, { app, running, forwarder });
+    this.#served.set(runtime, { running, forwarder });
   }
 }
 
-function respond({ app, forwarder, running }: Served, call: ForwardedCall): Promise<string> {
-  return forwarder.respond(call, app.functions[call.name], running);
+function respond({ forwarder, running }: Served, call: ForwardedCall): Promise<string> {
+  return forwarder.respond(call, running.findFunction(call.name), running);
 }

@@ -8,6 +8,7 @@ import type { MicroOp, Operation } from "../../../history/index.ts";
 import { ensure, SimulationFailure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
 import { checkModel } from "../histories.ts";
+import { ShopTables } from "../shop-tables.ts";
 import type { TestCluster } from "../test-cluster.ts";
 import { AppNodes } from "./app-nodes.ts";
 import { type Arguments, type Result, SHOPS, STYLES } from "./list-app.ts";
@@ -23,6 +24,7 @@ export class CallClients {
   readonly #cluster: TestCluster;
   readonly #prng: Prng;
   readonly #nodes: AppNodes;
+  readonly #lists: ShopTables;
   readonly #history: Operation[] = [];
   /** The calls of each client with an order, by shop. One shop has the same route in every version. */
   readonly #sequences: Promise<Operation>[][] = [];
@@ -31,10 +33,11 @@ export class CallClients {
   /** Increases with every invocation and completion, and makes each element and process unique. */
   #stamp = 0;
 
-  constructor(cluster: TestCluster, seed: number) {
+  constructor(cluster: TestCluster, seed: number, isPartitioned: boolean) {
+    this.#lists = new ShopTables("lists", isPartitioned);
     this.#cluster = cluster;
     this.#prng = new Prng(seed).split("calls");
-    this.#nodes = new AppNodes(cluster, this.#prng.split("nodes"));
+    this.#nodes = new AppNodes(cluster, this.#prng.split("nodes"), this.#lists);
   }
 
   /** Called before the faults begin. */
@@ -66,7 +69,8 @@ export class CallClients {
       }
     };
     const open: Promise<unknown>[] = [];
-    await Promise.all(Array.from({ length: CLIENTS }, client));
+    const converting = this.#lists.keepConverting(this.#cluster, this.#prng.split("conversions"), end);
+    await Promise.all([converting, ...Array.from({ length: CLIENTS }, client)]);
     await Promise.all(open);
   }
 

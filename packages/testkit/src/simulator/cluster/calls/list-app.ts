@@ -5,10 +5,11 @@ import { AppError, app, type FunctionContext } from "@khonsu/app";
 import { rowType } from "@khonsu/core";
 import { Utf8 } from "@khonsu/core/apache-arrow";
 import type { MicroOp } from "../../../history/index.ts";
+import type { ShopTables } from "../shop-tables.ts";
 
 export const SHOPS = ["north", "south"] as const;
 /** Each version of the app names one of these. */
-export const ROUTES = ["{shop}/lists", "north/lists", "elsewhere"] as const;
+export const routesOf = (lists: ShopTables) => [lists.routeOf("{shop}"), lists.routeOf("north"), "elsewhere"];
 
 /** How a call behaves besides its steps. All but the first two have a row of their own for the outcome. */
 export const STYLES = ["plain", "refuses", "alone", "waits", "long"] as const;
@@ -25,8 +26,7 @@ export interface Result {
   readonly padding: string;
 }
 
-const List = rowType({ key: new Utf8(), elements: new Utf8() }, { key: "key" });
-const tables = Object.fromEntries(SHOPS.map((shop) => [`${shop}/lists`, List]));
+const COLUMNS = { shop: new Utf8(), key: new Utf8(), elements: new Utf8() };
 const args = {
   "~standard": {
     version: 1,
@@ -35,15 +35,18 @@ const args = {
   },
 } as const;
 
-export function listApp(route: string, sleep: (milliseconds: number) => Promise<void>) {
+export function listApp(lists: ShopTables, route: string, sleep: (milliseconds: number) => Promise<void>) {
+  const List = rowType(COLUMNS, { key: ["shop", "key"], ...lists.partitioning });
+  const tables = Object.fromEntries(SHOPS.map((shop) => [lists.tableOf(shop), List]));
   async function run(context: FunctionContext<typeof tables, "public">, given: unknown): Promise<Result> {
     const { steps, style } = given as Arguments;
     const ops: MicroOp[] = [];
     for (const step of steps) {
       const key = String(step[1]);
-      const table = context.tables[`${key.split("/")[0]}/lists`]!;
-      const list: number[] = JSON.parse((await table.get(key))?.elements ?? "[]");
-      if (step[0] === "append") table.upsert({ key, elements: JSON.stringify([...list, step[2]]) });
+      const shop = key.split("/")[0]!;
+      const table = context.tables[lists.tableOf(shop)]!;
+      const list: number[] = JSON.parse((await table.get([shop, key]))?.elements ?? "[]");
+      if (step[0] === "append") table.upsert({ shop, key, elements: JSON.stringify([...list, step[2]]) });
       ops.push(step[0] === "r" ? ["r", key, list] : step);
     }
     if (style === "refuses") throw new AppError("REFUSED");

@@ -5,12 +5,13 @@
 import type { RunningApp } from "@khonsu/app";
 import { deployApp, errorCodeOf, ShardJobs } from "@khonsu/app/internal";
 import { LedKeys } from "@khonsu/cluster/internal";
-import { isKhonsuError } from "@khonsu/core";
+import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import { ensure, SimulationFailure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
 import type { NodeProcess } from "../node-machine.ts";
+import { ShopTables } from "../shop-tables.ts";
 import type { TestCluster } from "../test-cluster.ts";
-import { Count, type Order, orderApp, SHOPS, STYLES, TARGETS } from "./order-app.ts";
+import { countType, type Order, orderApp, SHOPS, STYLES, TARGETS } from "./order-app.ts";
 
 const EPOCH_MS = 1_700_000_000_000;
 const CLIENTS = 4;
@@ -26,6 +27,7 @@ export class JobClients {
   readonly counts = { "jobs ended": 0, "jobs cancelled": 0, "actions repeated": 0, "recurring runs": 0 };
   readonly #cluster: TestCluster;
   readonly #prng: Prng;
+  readonly #tables: ShopTables;
   /** Undefined while the app starts. */
   readonly #apps = new WeakMap<NodeProcess, RunningApp | undefined>();
   readonly #runners: ShardJobs[] = [];
@@ -35,7 +37,8 @@ export class JobClients {
   readonly #attempts = new Map<string, { readonly id: string; readonly numbers: Set<number> }>();
   #isChecked = false;
 
-  constructor(cluster: TestCluster, seed: number) {
+  constructor(cluster: TestCluster, seed: number, isPartitioned: boolean) {
+    this.#tables = new ShopTables("counts", isPartitioned);
     this.#cluster = cluster;
     this.#prng = new Prng(seed).split("jobs");
   }
@@ -66,7 +69,8 @@ export class JobClients {
         await runtime.sleep(prng.exponential(100));
       }
     };
-    await Promise.all(Array.from({ length: CLIENTS }, client));
+    const converting = this.#tables.keepConverting(this.#cluster, prng.split("conversions"), end);
+    await Promise.all([converting, ...Array.from({ length: CLIENTS }, client)]);
   }
 
   /** Called after the faults are healed. The nodes run no jobs afterwards. */
@@ -106,11 +110,14 @@ export class JobClients {
   async #untilEnded(limitMs: number): Promise<Map<string, number>> {
     const { runtime } = this.#cluster;
     const end = runtime.now() + limitMs;
+    const Count = countType(this.#tables);
+    const pageOf = (tx: TransactionContext, shop: string) =>
+      tx.table(this.#tables.tableOf(shop), Count).page({ prefix: [shop] });
     for (;;) {
       const pages = await this.#cluster
         .node(1)
         .session()
-        .transact((tx) => Promise.all(SHOPS.map((shop) => tx.table(`${shop}/counts`, Count).page())), {
+        .transact((tx) => Promise.all(SHOPS.map((shop) => pageOf(tx, shop))), {
           readOnly: true,
         });
       const counts = new Map(
@@ -182,7 +189,12 @@ export class JobClients {
       limits: { timeoutMs: 1000, jobsMax: 8, actionsMax: 8 },
       onEvent() {},
     };
-    const running = await deployApp(orderApp(runtime, this.#onAttempt), node.session(), options, {});
+    const running = await deployApp(
+      orderApp(this.#tables, runtime, this.#onAttempt),
+      node.session(),
+      options,
+      {},
+    );
     if (this.#isChecked) return;
     this.#runners.push(
       new ShardJobs(running.jobSteps, (isWanted, onKey) => new LedKeys(node, runtime, isWanted, onKey)),

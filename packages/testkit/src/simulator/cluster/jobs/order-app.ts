@@ -4,6 +4,7 @@
 import { type ActionContext, AppError, app, type MutationContext } from "@khonsu/app";
 import { type Runtime, rowType } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
+import type { ShopTables } from "../shop-tables.ts";
 
 export const SHOPS = ["north", "south", "east", "west"] as const;
 export const TARGETS = ["work", "pay", "payOnce"] as const;
@@ -19,8 +20,9 @@ export interface Order {
   readonly afterMs: number;
 }
 
-export const Count = rowType({ key: new Utf8(), count: new Int32() }, { key: "key" });
-const tables = Object.fromEntries(SHOPS.map((shop) => [`${shop}/counts`, Count]));
+const COLUMNS = { shop: new Utf8(), key: new Utf8(), count: new Int32() };
+export const countType = (counts: ShopTables) =>
+  rowType(COLUMNS, { key: ["shop", "key"], ...counts.partitioning });
 const args = {
   "~standard": {
     version: 1,
@@ -30,15 +32,20 @@ const args = {
   },
 } as const;
 
-type Context = MutationContext<typeof tables, "public">;
-
-async function count({ tables }: Context, shop: string, key: string): Promise<void> {
-  const table = tables[`${shop}/counts`]!;
-  table.upsert({ key, count: ((await table.get(key))?.count ?? 0) + 1 });
-}
+type Context = MutationContext<Record<string, ReturnType<typeof countType>>, "public">;
 
 /** @param onAttempt stands for the service that the actions call */
-export function orderApp(runtime: Runtime, onAttempt: (order: Order, job: ActionContext["job"]) => void) {
+export function orderApp(
+  counts: ShopTables,
+  runtime: Runtime,
+  onAttempt: (order: Order, job: ActionContext["job"]) => void,
+) {
+  const Count = countType(counts);
+  const tables = Object.fromEntries(SHOPS.map((shop) => [counts.tableOf(shop), Count]));
+  async function count(context: Context, shop: string, key: string): Promise<void> {
+    const table = context.tables[counts.tableOf(shop)]!;
+    table.upsert({ shop, key, count: ((await table.get([shop, key]))?.count ?? 0) + 1 });
+  }
   const { action, define, mutation } = app({ tables });
   const sleep = (ms: number) => new Promise<void>((resolve) => runtime.schedule(ms, resolve));
   const work = mutation({
@@ -48,7 +55,11 @@ export function orderApp(runtime: Runtime, onAttempt: (order: Order, job: Action
     async run(context, order): Promise<void> {
       const { key, shop, style } = order;
       if (style === "passedOn") {
-        await context.jobs.add(work, { ...order, style: "plain" }, { route: `${shop}-later` });
+        await context.jobs.add(
+          work,
+          { ...order, style: "plain" },
+          { route: counts.routeOf(`${shop}-later`) },
+        );
         return;
       }
       await count(context, shop, `ended ${key}`);
@@ -74,7 +85,7 @@ export function orderApp(runtime: Runtime, onAttempt: (order: Order, job: Action
       },
     });
   const targets = { work, pay: paying(3), payOnce: paying(1) };
-  const route = "{shop}/counts";
+  const route = counts.routeOf("{shop}");
   return define({
     ...targets,
     order: mutation({
@@ -97,6 +108,7 @@ export function orderApp(runtime: Runtime, onAttempt: (order: Order, job: Action
     tick: mutation({
       access: "internal",
       everyMs: TICK_MS,
+      route: "north/counts",
       // The row already has the time of the next run, which thus names this one.
       async run(context) {
         const row = await context.tx.table("north/counts/khonsu.jobs.v1").get("tick*");
