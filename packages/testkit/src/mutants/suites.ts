@@ -12,6 +12,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   core: async () => (await import("../../mutants/core.ts")).coreMutants,
   engine: async () => (await import("../../mutants/engine.ts")).engineMutants,
   functions: async () => (await import("../../mutants/functions.ts")).functionsMutants,
+  partitions: async () => (await import("../../mutants/partitions.ts")).partitionsMutants,
   paxos: async () => (await import("../../mutants/paxos.ts")).paxosMutants,
   recovery: async () => (await import("../../mutants/recovery.ts")).recoveryMutants,
   "row-api": async () => (await import("../../mutants/row-api.ts")).rowApiMutants,

@@ -205,6 +205,19 @@ export const PARTITION_CASES: Cases = {
     assert.deepEqual(await run(stores, (tx) => tx.table("sales", Wide).get([1, 1])), row);
   },
 
+  "PT-7: no policy resolves a conflict in a copied table": async (stores) => {
+    await openSales(stores, LAYOUTS[2]);
+    for (const onConflict of ["ignore", "replace"] as const) {
+      const late = stores.second.begin({ isolation: "repeatable-read", onConflict });
+      await stores.settle(Promise.resolve(salesOf(late).get([1, 1])));
+      await stores.settle(
+        Promise.resolve(late.upsert("sales", Sale.toBatch([{ shop: 1, id: 1, note: "late" }]))),
+      );
+      await run(stores, (tx) => salesOf(tx).update([1, 1], { note: onConflict }));
+      await assert.rejects(stores.settle(late.commit()), { retryable: true });
+    }
+  },
+
   "PT-2: a batch without rows is checked like any other": async (stores) => {
     await openSales(stores);
     const other = rowType({ shop: new Utf8(), id: new Int32() }, { key: "id" }).toBatch([]);
