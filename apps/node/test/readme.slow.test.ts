@@ -20,6 +20,7 @@ const READMES = [
   "docs/transactions.md",
   "docs/tables.md",
   "docs/constraints.md",
+  "docs/partitions.md",
   "docs/live.md",
   "docs/functions.md",
   "docs/threads.md",

@@ -1,8 +1,9 @@
 /** A read or write by key in a partitioned table, beside the same in an ordinary one. */
 import { fileURLToPath } from "node:url";
 import { connectApp } from "@khonsu/app/client";
-import { Khonsu, type Store, type TransactionContext } from "@khonsu/core";
+import { Khonsu, type Row, type RowType, rowType, type Store, type TransactionContext } from "@khonsu/core";
 import { connectCluster } from "@khonsu/transport-connect";
+import { Float64, Int32, Utf8 } from "apache-arrow";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
 import { startCluster } from "../cluster/test-cluster.ts";
 import { type BenchCase, type CompareOptions, compare, type Prepared } from "../compare.ts";
@@ -23,11 +24,33 @@ const BODIES: Readonly<Record<string, Body>> = {
   upsert: (table, id) => (tx) => tx.table(table, TABLES[table]).upsert({ id, owner: "someone", balance: id }),
 };
 
-async function fill(store: Pick<Store, "transact">): Promise<void> {
-  const rows = Array.from({ length: ROWS }, (_, id) => ({ id, owner: `owner ${id}`, balance: 0 }));
+const SHOPS = 1000;
+const columns = { shop: new Int32(), id: new Int32(), owner: new Utf8(), balance: new Float64() };
+/** The usual key of a partitioned table. The other tables have the key that suits an ordinary table best. */
+const BY_SHOP = {
+  partitioned: rowType(columns, { key: ["shop", "id"], partitionBy: ["shop"] }),
+  ordinary: rowType(columns, { key: ["shop", "id"] }),
+};
+
+const BODIES_BY_SHOP: Readonly<Record<string, Body>> = {
+  get: (table, id) => (tx) => tx.table(table, BY_SHOP[table]).get([id % SHOPS, id]),
+  update: (table, id) => (tx) => tx.table(table, BY_SHOP[table]).update([id % SHOPS, id], { balance: id }),
+  upsert: (table, id) => (tx) =>
+    tx.table(table, BY_SHOP[table]).upsert({ shop: id % SHOPS, id, owner: "someone", balance: id }),
+};
+
+async function fill(
+  store: Pick<Store, "transact">,
+  types: Readonly<Record<TableName, unknown>>,
+): Promise<void> {
   for (const name of NAMES) {
-    await store.transact((tx) => tx.defineTable(name, TABLES[name]));
-    await store.transact((tx) => tx.append(name, TABLES[name].toBatch(rows)));
+    const type = types[name] as RowType<Row>;
+    const rows = Array.from({ length: ROWS }, (_, id) => {
+      const row = { id, owner: `owner ${id}`, balance: 0 };
+      return type.isKeyArray ? { shop: id % SHOPS, ...row } : row;
+    });
+    await store.transact((tx) => tx.defineTable(name, type));
+    await store.transact((tx) => tx.append(name, type.toBatch(rows)));
   }
 }
 
@@ -53,12 +76,19 @@ function caseOf(
 }
 
 export async function embeddedByKey(operations: number, options: CompareOptions): Promise<MeasuredRow[]> {
-  await using db = await Khonsu.open();
-  await fill(db);
-  const cases = Object.entries(BODIES).map(([name, body]) =>
-    caseOf(`${name}, embedded`, operations, 1, (table, id) => db.transact(body(table, id))),
-  );
-  return await compare(cases, options);
+  const rows: MeasuredRow[] = [];
+  for (const [key, types, bodies] of [
+    ["consecutive integers", TABLES, BODIES],
+    ["shop and id", BY_SHOP, BODIES_BY_SHOP],
+  ] as const) {
+    await using db = await Khonsu.open();
+    await fill(db, types);
+    const cases = Object.entries(bodies).map(([name, body]) =>
+      caseOf(`${name}, embedded, by ${key}`, operations, 1, (table, id) => db.transact(body(table, id))),
+    );
+    rows.push(...(await compare(cases, options)));
+  }
+  return rows;
 }
 
 export async function nodeByKey(operations: number, options: CompareOptions): Promise<MeasuredRow[]> {
@@ -70,7 +100,7 @@ export async function nodeByKey(operations: number, options: CompareOptions): Pr
   const api = resources.adopt(connectApp<typeof accountsApp>({ addresses: [...node.addresses] }), (each) =>
     each.close(),
   );
-  await fill(client);
+  await fill(client, TABLES);
   const functions = {
     get: { partitioned: api.getPartitioned, ordinary: api.getOrdinary },
     update: { partitioned: api.updatePartitioned, ordinary: api.updateOrdinary },

@@ -1,6 +1,6 @@
 /** A node that the installed command runs, with an app whose imports the installed project resolves. */
 import { cpSync, mkdtempSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type AppType, CallError, type ConnectedApp, connectApp } from "@khonsu/app/client";
 import { installedProject } from "@khonsu/properties/installed-project";
 import { expect, onTestFinished, vi } from "vitest";
@@ -8,24 +8,21 @@ import { freePorts } from "../../../src/launcher/free-ports.ts";
 import { ServerProcess } from "../../../src/launcher/server-process.ts";
 
 const PATIENCE_MS = 120_000;
-const SETTINGS = [
-  "placement.shards=2",
-  "placement.delimiter=/",
-  `app.timeoutMs=${PATIENCE_MS}`,
-  "app.callsPerSecond=100000",
-];
+const LIMITS = [`app.timeoutMs=${PATIENCE_MS}`, "app.callsPerSecond=100000"];
+const TWO_SHARDS = ["placement.shards=2", "placement.delimiter=/"];
 
 export class InstalledNode<A extends AppType> {
   readonly address: string;
   readonly api: ConnectedApp<A>;
   readonly #module: string;
   readonly #entry: string;
+  readonly #placement: readonly string[];
   readonly #process: ServerProcess;
   #version = 0;
 
   /** @param module a file of this folder, whose `makeApp` returns an app with the query `version` */
-  static async start<A extends AppType>(module: string): Promise<InstalledNode<A>> {
-    const node = new InstalledNode<A>(module, (await freePorts(1))[0]!);
+  static async start<A extends AppType>(module: string, placement = TWO_SHARDS): Promise<InstalledNode<A>> {
+    const node = new InstalledNode<A>(module, (await freePorts(1))[0]!, placement);
     onTestFinished(async () => {
       node.api.close();
       await node.#process.end("SIGKILL");
@@ -34,9 +31,8 @@ export class InstalledNode<A extends AppType> {
     return node;
   }
 
-  private constructor(module: string, port: number) {
-    const project = installedProject();
-    const folder = mkdtempSync(join(project, "model-"));
+  private constructor(module: string, port: number, placement: readonly string[]) {
+    const folder = mkdtempSync(join(installedProject(), "model-"));
     cpSync(join(import.meta.dirname, ".."), folder, { recursive: true });
     vi.stubEnv("KHONSU_HOME", join(folder, "home"));
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -44,11 +40,15 @@ export class InstalledNode<A extends AppType> {
     this.api = connectApp<A>({ addresses: [this.address], timeoutMs: PATIENCE_MS });
     this.#module = module;
     this.#entry = join(folder, "app.ts");
-    this.#process = new ServerProcess([
-      ...[process.execPath, join(project, "node_modules/.bin/khonsu"), "start", "--app", this.#entry],
-      ...["--data", join(folder, "data"), "--port", `${port}`],
-      ...SETTINGS.flatMap((setting) => ["--set", setting]),
-    ]);
+    this.#placement = placement;
+    this.#process = this.#processAt(port);
+  }
+
+  /** Starts a further node of its cluster, with the current version of the app. */
+  async addPeer(): Promise<void> {
+    const peer = this.#processAt((await freePorts(1))[0]!, "--join", this.address);
+    onTestFinished(async () => void (await peer.end("SIGKILL")));
+    expect(await peer.start(" serves at "), peer.log).toBe(true);
   }
 
   /** The new version has row types of its own, which the node has not seen. */
@@ -74,6 +74,15 @@ export class InstalledNode<A extends AppType> {
     };
     const { message, code, stack } = await vi.waitFor(logged, { interval: 2, timeout: PATIENCE_MS });
     return Object.assign(new Error(`${code}: ${message}`), { code, stack });
+  }
+
+  #processAt(port: number, ...more: string[]): ServerProcess {
+    const command = join(installedProject(), "node_modules/.bin/khonsu");
+    return new ServerProcess([
+      ...[process.execPath, command, "start", "--app", this.#entry, ...more],
+      ...["--data", join(dirname(this.#entry), `data-${port}`), "--port", `${port}`],
+      ...[...this.#placement, ...LIMITS].flatMap((setting) => ["--set", setting]),
+    ]);
   }
 
   #saveNextVersion(): void {

@@ -1,4 +1,5 @@
 /** Tests when a leader splits or merges its shard, with the default times and limits. */
+import { PartitionLayout } from "@khonsu/core/tables";
 import { describe, expect, test } from "vitest";
 import { bootstrapped, done, migrated } from "../../../test/directory-arbitraries.ts";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
@@ -12,6 +13,7 @@ import { Growth } from "./growth.ts";
 
 const MIB = 2 ** 20;
 const KEYS = Array.from({ length: 400 }, (_, index) => `key-${index}`);
+const PARTITIONS = [...PartitionLayout.of("orders", { by: ["shop"], count: 16 }).keys];
 const oneKey = (n: number): Touching => ({ keys: [KEYS[n % KEYS.length]!], ranges: [] });
 
 /** The node that leads `shard`, among nodes whose replicas are at their target placement. */
@@ -113,6 +115,7 @@ describe("by bytes", () => {
     ["turned off", set(bootstrapped(3, 1), { isAutomatic: false }), large, undefined],
     ["with four shards per node", bootstrapped(3, 12), large, "too-many-shards"],
     ["in one key", bootstrapped(3, 1), { ...large, keys: ["one"] }, "indivisible-data"],
+    ["in one partitioned table", bootstrapped(3, 1), { ...large, keys: PARTITIONS }, "split"],
   ])("%s", async (_, state, values, expected) => {
     expect(await new Leader(state, 0, values).after(15)).toBe(expected);
   });
@@ -143,6 +146,17 @@ describe("by load", () => {
     const { spans } = leader.changes[0] as Extract<ShardChange, { kind: "split" }>;
     const share = hot.filter((key) => isWithin(spans!, map.hashOf(key))).length / hot.length;
     expect(Math.abs(share - 0.5)).toBeLessThan(0.1);
+  });
+
+  test("the split of busy partitions keeps each beside those of other tables with its number", async () => {
+    const lines = PartitionLayout.of("lines", { by: ["shop"], count: 16 }).keys;
+    const request = (n: number) => ({ keys: [PARTITIONS[n % 16]!, lines[n % 16]!], ranges: [] });
+    const leader = new Leader(bootstrapped(3, 1), 0, { load: 0.95, request });
+    await leader.after(12);
+    const { spans } = leader.changes[0] as Extract<ShardChange, { kind: "split" }>;
+    const moves = (key: string) => isWithin(spans!, keysOf(leader.state).hashOf(key));
+    expect(lines.map(moves)).toEqual(PARTITIONS.map(moves));
+    expect(Math.abs(lines.filter(moves).length - 8)).toBeLessThanOrEqual(1);
   });
 
   const twoKeys = (n: number) => ({ keys: [KEYS[n % 400]!, KEYS[(n + 7) % 400]!], ranges: [] });
