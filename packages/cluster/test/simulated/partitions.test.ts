@@ -136,7 +136,8 @@ test("PT-6: while a shard is down, the other partitions serve, and a range over 
     const { placement, runtime } = cluster;
     await runtime.settle(cluster.node(1).session().transact(openShops));
     const [down] = placement.replicasOf(placement.shardOf("visits")) as [number];
-    const through = cluster.ids.find((id) => id !== down)!;
+    // This node knows the visits only from their row type.
+    const through = cluster.ids.find((id) => id !== down && id !== 1)!;
     const session = cluster.node(through).session();
     await runtime.settle(session.transact(bodiesOf(SHOPS[0]!, 9).child!));
     cluster.crash(down);
@@ -169,6 +170,29 @@ test("PT-4: a read that is overtaken by the creation of its table finds no corru
       return reading;
     };
     expect(await cluster.runtime.settle(client.session.transact(body))).toBeUndefined();
+  }));
+
+test("TX-34: a node that is cut off serves stale reads of partitions, also to a client that has seen none", () =>
+  inCluster({ shards: SHARDS }, async (cluster) => {
+    const { runtime } = cluster;
+    await runtime.settle(cluster.node(2).session().transact(openShops));
+    const shop = SHOPS[2]!;
+    const reads: [Body, unknown][] = [
+      [(tx) => tx.table("shops", Shop).get(shop), { shop, sold: 0 }],
+      [(tx) => tx.table("shops").get(shop), { shop, sold: 0 }],
+      [(tx) => tx.table("shops", Shop).count(), SHARDS],
+      [async (tx) => (await tx.read("shops"))?.numRows, SHARDS],
+      [async (tx) => (await tx.table("items").page()).rows, [{ item: 1 }]],
+    ];
+    const session = cluster.node(1).session();
+    // The versions of the shards have to be known, as for any declared table.
+    await runtime.settle(session.transact((tx) => tx.table("visits", Visit).count()));
+    await runtime.elapse(2000);
+    cluster.isolate(1);
+    await runtime.elapse(2000);
+    const options = { readOnly: true, consistency: "available", timeout: 1000 } as const;
+    for (const [body, expected] of reads)
+      expect(await runtime.settle(session.transact(body, options)), `${body}`).toEqual(expected);
   }));
 
 test("PT-10: a table that exceeds a message is converted", () =>

@@ -16,6 +16,7 @@ const VECTORS: [hash: number, ...columns: (readonly [Column, unknown])[]][] = [
   [0x48454cb2, [new Int32(), 0]],
   [0x23eb6208, [new Int8(), -1]],
   [0xde3507fb, [new Int32(), 2 ** 31 - 1]],
+  [0xac651632, [new Int64(), 2n ** 40n]],
   [0xa441ca23, [new Int64(), 2n ** 63n - 1n]],
   [0x02cc5d05, [new Utf8(), ""]],
   [0xb49c39f2, [new Utf8(), "öst 五 \u{10000}"]],

@@ -49,7 +49,8 @@ async function metadataOfPartition(
 async function responding(state: ClusterState, { keys }: PartitionLayout): Promise<string> {
   const { known, runtime, shards } = state.host;
   const byShard = new Map(keys.map((key) => [shards.placement.shardOf(key), key]));
-  if (byShard.size === 1) return keys[0]!;
+  // These requests need a quorum, which a stale read must not wait for (TX-34).
+  if (byShard.size === 1 || state.consistency === "available") return keys[0]!;
   const call = (key: string) => state.fetchNewestMetadata(key).then(() => key);
   const preferred = byShard.get(known.respondingShard) ?? keys[0]!;
   const first = call(preferred);

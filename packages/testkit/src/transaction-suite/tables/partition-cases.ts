@@ -194,6 +194,12 @@ export const PARTITION_CASES: Cases = {
     await openSales(stores);
     const Wide = rowType({ ...SALE_COLUMNS, extra: optional(new Int32()) }, { key: ["shop", "id"] });
     const row = { shop: 1, id: 1, note: null, extra: null };
+    await compare(stores, async (tx, name) => {
+      await tx.describeTable(name);
+      await tx.append(name, Wide.toBatch([{ ...row, id: 7 }]));
+      await tx.append(name, Sale.toBatch([{ shop: 1, id: 8, note: null }]));
+      await tx.upsert(name, Wide.toBatch([{ ...row, id: 8 }]));
+    });
     const writer = stores.second.begin({ isolation: "repeatable-read", onConflict: "replace" });
     await stores.settle(Promise.resolve(salesOf(writer).get([0, 0])));
     await stores.settle(Promise.resolve(writer.upsert("sales", Wide.toBatch([row]))));
