@@ -362,7 +362,11 @@ test.each([
 test("an export has the rows of all selected keys, and appears atomically", async () => {
   await runImport(store, csv("k.csv", flights(25)), OPTIONS, quiet);
   const path = place("out.csv");
-  expect(await exportToFile(store, path, { prefix: "p/" }, quiet)).toEqual({ rows: 25, keys: 3 });
+  expect(await exportToFile(store, path, { prefix: "p/" }, quiet)).toEqual({
+    incomplete: [],
+    rows: 25,
+    keys: 3,
+  });
   expect(readFileSync(path, "utf8")).toBe(readFileSync(place("k.csv"), "utf8"));
   await exportToFile(store, place("keys.csv"), { from: "p/00000002", withKeys: true }, quiet);
   expect(readFileSync(place("keys.csv"), "utf8")).toContain("_key,id,city\np/00000002,20,");
@@ -396,7 +400,11 @@ test("an export has the schema metadata on which all keys agree", async () => {
       tx.write(`m/${day}`, batchOfRows([{ n: day }], new Schema(parseSchema("n: int8").fields, metadata)));
     }
   });
-  expect(await exportToFile(store, place("m.arrow"), { prefix: "m/" }, quiet)).toEqual({ rows: 3, keys: 3 });
+  expect(await exportToFile(store, place("m.arrow"), { prefix: "m/" }, quiet)).toEqual({
+    incomplete: [],
+    rows: 3,
+    keys: 3,
+  });
   const { schema, numRows } = await readWhole(place("m.arrow"));
   expect([numRows, [...schema.metadata]]).toEqual([3, [["unit", "km"]]]);
 });
@@ -411,6 +419,7 @@ test("a transaction that is retried does not write rows twice", async () => {
     },
   };
   expect(await exportToFile(again, place("again.csv"), { prefix: "p/" }, quiet)).toEqual({
+    incomplete: [],
     rows: 5,
     keys: 1,
   });
@@ -429,7 +438,11 @@ test("a directory has one file per key, resumes where it was interrupted, and is
   // The export was killed while it added a key to the list.
   const list = join(path, "keys.jsonl");
   writeFileSync(list, readFileSync(list, "utf8").slice(0, -9));
-  expect(await exportToDirectory(store, path, flags, quiet)).toEqual({ rows: 150, keys: 150 });
+  expect(await exportToDirectory(store, path, flags, quiet)).toEqual({
+    incomplete: [],
+    rows: 150,
+    keys: 150,
+  });
   expect(readdirSync(path)).toHaveLength(151);
   const other = { prefix: "e" } as typeof flags;
   await expect(exportToDirectory(store, path, other, quiet)).rejects.toMatchObject({

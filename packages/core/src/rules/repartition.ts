@@ -37,8 +37,8 @@ export function* repartition(
 }
 
 /** Writers wait for a conversion, and a cluster holds them back for at most 30 s (TX-56). */
-const CONVERTED_ROWS_MAX = 2_000_000;
-const CONVERTED_MEBIBYTES_MAX = 256;
+const CONVERTED_ROWS_MAX = 1_500_000;
+const CONVERTED_MEBIBYTES_MAX = 128;
 
 function* refuseLarge(store: RuleStore, name: string, next: Partitioning | undefined): Flow<void> {
   const size = yield* wait(store.sizeToConvert?.(name));

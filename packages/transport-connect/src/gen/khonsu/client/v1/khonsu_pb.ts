@@ -72,7 +72,7 @@ export type GetResponse = Message<"khonsu.client.v1.GetResponse"> & {
   rows?: Uint8Array | undefined;
 
   /**
-   * The commit that the rows are from; 0 if the key does not exist.
+   * The commit that the rows are from; 0 if the key does not exist, or is a partitioned table.
    *
    * @generated from field: uint64 version = 2;
    */
