@@ -378,7 +378,7 @@ export class KhonsuNode implements RunningNode {
   }
 
   /** A session of its own, which begins once the node knows its cluster. */
-  #appStore(wrap: (shards: ShardAccess) => ShardAccess): AppStore {
+  #appStore(wrap: (shards: ShardAccess) => ShardAccess): Required<AppStore> {
     let session: ClusterSession | undefined;
     const opened = (): ClusterSession => {
       this.#running();
@@ -391,6 +391,7 @@ export class KhonsuNode implements RunningNode {
         return opened().transact(body, options);
       },
       live: (body, options) => opened().live(body, options),
+      shardOf: (key) => this.#member!.node.router.placement.shardOf(key),
     };
   }
 

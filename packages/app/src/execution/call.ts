@@ -11,7 +11,7 @@ import type { OutcomeKey } from "./outcomes.ts";
 import { type CallIdentity, StuckError } from "./stuck-calls.ts";
 import { type AppCode, inOwnJob } from "./supervisor.ts";
 
-/** An embedded store, a session or client of a cluster, or a node. */
+/** An embedded store, a session or client of a cluster, or a node. Only the first has no shards. */
 export type AppStore = Pick<Store, "transact" | "live"> & { shardOf?(key: string): number };
 
 /** The transactions of a cluster have the further member. */

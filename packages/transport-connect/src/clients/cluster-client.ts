@@ -134,6 +134,11 @@ export class ClusterClient {
     return this.#remote.placement.shardCount;
   }
 
+  /** For an app that runs on this client (AP-48). @internal */
+  shardOf(key: string): number {
+    return this.#session.shardOf(key);
+  }
+
   /**
    * The node that the client is connected to, as host:port; undefined during a failover. Requests for a shard
    * may go to the node that leads that shard instead.
