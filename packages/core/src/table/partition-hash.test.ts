@@ -35,7 +35,7 @@ test.each(VECTORS)(
     const type = rowType(columns, { key: by }) as unknown as SomeRowType;
     const layout = PartitionLayout.of("t", { by, count: 256 });
     const texts = given.map(([, value]) => String.fromCharCode(...new TextEncoder().encode(String(value))));
-    expect(texts.reduce((seed, text) => hashOfPartitionValue(text, seed), 0)).toBe(hash);
+    expect(texts.reduce((seed, text) => hashOfPartitionValue(text, seed), 0) >>> 0).toBe(hash);
     expect([
       ...layout.split(type.toBatch([row])).keys(),
       routerOf(layout, type).ofRow(row),
