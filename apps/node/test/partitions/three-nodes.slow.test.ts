@@ -5,10 +5,11 @@ import { rowType } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { layoutOf, transferOf } from "@khonsu/core/tables";
 import { rowsOf } from "@khonsu/files/values";
-import { SqlDatabase } from "@khonsu/sql";
+import { live, SqlDatabase } from "@khonsu/sql";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Dictionary, Int8, Int32, Table, Utf8 } from "apache-arrow";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { CoordinatorDriver } from "../../../../packages/cluster/src/coordination/coordinator-driver.ts";
 import { all, pathOf, toFlightData, toTable } from "../../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
@@ -148,6 +149,89 @@ test("a prepared statement finds the rows after another client has converted its
   }
 });
 
+test("a change of one value commits in one shard, also if it reads a copied table", async () => {
+  await run("CREATE TABLE c (shop INT, id INT, n INT, PRIMARY KEY (shop, id)) PARTITION BY HASH (shop)");
+  const commit = vi.spyOn(CoordinatorDriver.prototype, "commit");
+  onTestFinished(() => commit.mockRestore());
+  const distributed = () => commit.mock.calls.filter(([, requests]) => requests.size > 1).length;
+  for (const shop of [1, 2, 3, 4]) {
+    await run("INSERT INTO c VALUES (?, 1, 1)", shop);
+    await run(`INSERT INTO c VALUES (${shop}, 1, 1), (${shop}, 2, 1) ON CONFLICT DO UPDATE SET n = 2`);
+    await run("UPDATE c SET n = abs(n) + 1 WHERE shop = ?", shop);
+    const call = { transaction: await session.begin() };
+    await session.execute("DELETE FROM c WHERE shop = ? AND id = 2", [shop], call);
+    await all((await session.execute("SELECT sum(n) FROM eu.prices", [], call)).rows!);
+    await call.transaction.commit();
+  }
+  expect(distributed()).toBe(0);
+  await run("UPDATE c SET n = 0");
+  expect(distributed()).toBe(1);
+});
+
+test("every definition works on a partitioned table, also beside the transaction's own rows", async () => {
+  await run(
+    "CREATE TABLE d (shop INT, id BIGSERIAL, n INT, PRIMARY KEY (shop, id)) PARTITION BY HASH (shop)",
+  );
+  const actions = [
+    "ADD note TEXT DEFAULT 'x'",
+    "ADD CHECK (n > 0), ALTER n SET NOT NULL, ADD UNIQUE (id, shop)",
+    "ALTER shop TYPE BIGINT",
+    "DROP note",
+    "ALTER id RESTART 1000",
+    "PARTITION BY COPY PARTITIONS 4",
+    "RENAME CONSTRAINT d_pkey TO own",
+    "DROP CONSTRAINT own, ADD PRIMARY KEY (id), PARTITION BY HASH (id)",
+    "REMOVE PARTITIONING, ADD m INT UNIQUE",
+    "DROP m, PARTITION BY HASH (id) PARTITIONS 8",
+    "RENAME TO e",
+  ];
+  for (const [i, action] of actions.entries()) {
+    const call = { transaction: await session.begin() };
+    await session.execute("INSERT INTO d (shop, n) SELECT range, 1 FROM range(10)", [], call);
+    await session.execute(`ALTER TABLE d ${action}`, [], call);
+    const count = `SELECT sum(n)::INT AS n FROM ${action === "RENAME TO e" ? "e" : "d"}`;
+    const [own] = await all((await session.execute(count, [], call)).rows!);
+    await call.transaction.commit();
+    expect([...rowsOf(own!), ...((await run(count)) as object[])], action).toEqual([
+      { n: 10 * (i + 1) },
+      { n: 10 * (i + 1) },
+    ]);
+  }
+  expect(await run("TRUNCATE e")).toBe(110);
+  expect(await client.transact((tx) => tx.describeTable("e"))).toMatchObject({ rowCount: 0, partitions: 8 });
+  await run("DROP TABLE e");
+});
+
+test("a live query of SQL follows its partition, also over a conversion", async () => {
+  await run("CREATE TABLE f (shop INT, id INT, PRIMARY KEY (shop, id)) PARTITION BY HASH (shop)");
+  const results = live(client, "SELECT count(*)::INT AS n FROM f WHERE shop IN (1, 2)");
+  const reach = async (count: number) => {
+    while ((await results.next()).value!.get(0)!.n !== count);
+  };
+  await reach(0);
+  for (const [id, layout] of [
+    "PARTITION BY HASH (id)",
+    "PARTITION BY COPY",
+    "REMOVE PARTITIONING",
+  ].entries()) {
+    await run(`INSERT INTO f VALUES (1, ${id}), (3, ${id})`);
+    await reach(2 * id + 1);
+    await run(`ALTER TABLE f ${layout}`);
+    await run(`INSERT INTO f VALUES (2, ${id})`);
+    await reach(2 * id + 2);
+  }
+  await results.return();
+});
+
+test("the data page shows one table, in the order of its key", async () => {
+  const view = async (path: string) => (await fetch(`http://${address}/data/${path}`)).json();
+  expect(await view("tables.json?prefix=eu/s")).toMatchObject({ tables: [{ name: "eu/sales", rows: 200 }] });
+  const { rows } = (await view("rows.json?table=eu/sales&from=7")) as { rows: string[][] };
+  expect(rows.map(([shop]) => Number(shop))).toEqual(
+    Array.from({ length: 50 }, (_, i) => 7 + Math.floor(i / 5)),
+  );
+});
+
 test("while the shard of the marker is down, only statements that need its rows fail", async () => {
   const { shards } = await report();
   const nodeOf = (shard: number) => shards.find((each) => each.shard === shard)!.leader!;
@@ -169,6 +253,17 @@ test("while the shard of the marker is down, only statements that need its rows 
   expect(await run(`INSERT INTO eu.sales VALUES (${shop}, 9, 1) ON CONFLICT DO UPDATE SET n = 2`)).toBe(1);
   expect(await run(`UPDATE eu.sales SET n = abs(n) + 1 WHERE shop IN (${shop}, ${other})`)).toBe(11);
   expect(await run(`DELETE FROM eu.sales WHERE shop = ${shop} AND id = 9`)).toBe(1);
+  // The other nodes have not all met the table.
+  for (const { address } of cluster.nodes) {
+    const { stdout, stderr } = await quickKhonsu(
+      {},
+      "sql",
+      `${count} WHERE shop = ${shop}`,
+      "--address",
+      address,
+    );
+    expect(stdout, stderr).toBe("n\n5\n");
+  }
   const failing = [count, `${count} WHERE shop = ${lost}`].map((text) => run(text).catch(codeOf));
   expect(await Promise.all(failing)).toEqual(["KHONSU_UNAVAILABLE", "KHONSU_UNAVAILABLE"]);
 }, 60_000);
