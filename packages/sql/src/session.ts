@@ -147,9 +147,8 @@ export class SqlSession {
 
 /** `expectPartition` for a plan that may be outdated, and so may not fit the parameters. */
 function expectWith(snapshot: Snapshot, plan: Plan, parameters: Parameters | undefined): void {
-  if (plan.tables.every(({ metadata }) => metadata?.definition?.partitioning === undefined)) return;
   try {
-    expectPartition(snapshot, plan, parameterRow(plan, parameters));
+    expectPartition(snapshot, plan, () => parameterRow(plan, parameters));
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
   }

@@ -168,6 +168,11 @@ export class BatchTable {
     return this.#access.heap;
   }
 
+  /** Whether the table is in this thread, so that no shard has to be chosen. */
+  get isLocal(): boolean {
+    return this.#access.isLocal;
+  }
+
   /** The store's `keyColumn`. */
   get defaultKey(): string | undefined {
     return this.#access.defaultKey;

@@ -90,7 +90,7 @@ async function attempt(
   const { snapshot, signal } = context;
   const target = changeable(plan);
   const { table } = target;
-  expectPartition(snapshot, plan, parameters);
+  expectPartition(snapshot, plan, () => parameters);
   const shape = planned(await currentShape(snapshot, table));
   const generated = new GeneratedValues(
     table.ref.key === undefined ? undefined : batchTableOf(snapshot.tx, table.ref.key),

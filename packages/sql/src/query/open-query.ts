@@ -106,7 +106,7 @@ async function openQueryInputs(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<Inputs | DirectResult | undefined> {
-  expectPartition(snapshot, plan, parameters);
+  expectPartition(snapshot, plan, () => parameters);
   const within = (table: PlannedTable) => partitionsOf(plan, table, parameters);
   if (plan.conditions.length === 0)
     return openInputs(cache, snapshot, plan.tables, { isQuery: true, within });

@@ -21,13 +21,18 @@ export function partitionsOf(
  * Tells the transaction a partition that the statement will use. In a cluster its shard then supplies the
  * columns of the tables, and the rows of copied ones.
  */
-export function expectPartition({ tx }: Snapshot, plan: Plan, parameters: RecordBatch | undefined): void {
+export function expectPartition(
+  { tx }: Snapshot,
+  plan: Plan,
+  parameters: () => RecordBatch | undefined,
+): void {
   for (const planned of plan.tables) {
     if (planned.metadata?.definition?.partitioning === undefined) continue;
     const table = batchTableOf(tx, planned.ref.key!)!;
+    if (table.isLocal) return;
     const { layout } = table;
     const conditions = planned.filters?.length ? planned.filters : firstNewRow(plan);
-    const number = layout && numbersFor(layout, plan, planned, conditions, parameters?.slice(0, 1))?.[0];
+    const number = layout && numbersFor(layout, plan, planned, conditions, parameters()?.slice(0, 1))?.[0];
     if (number !== undefined) table.partition(layout!, number);
   }
 }
