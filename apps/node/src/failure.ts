@@ -47,7 +47,10 @@ function failureText(error: unknown): string {
   // The error is unexpected, so its stack is printed for a report.
   if (code === undefined && !isCommandError(error))
     return `KHONSU_INTERNAL: this is a bug in Khonsu, please report it with the following details\n${error.stack ?? error.message}`;
-  const next = isCommandError(error) ? undefined : NEXT_STEPS[code ?? ""];
+  // Attempts also run out while a shard is down, which no other client has caused.
+  const isOutage = code === "KHONSU_RETRIES_EXHAUSTED" && error.message.endsWith("KHONSU_UNAVAILABLE");
+  const advice = isOutage ? "A shard cannot be reached: khonsu status shows which" : NEXT_STEPS[code ?? ""];
+  const next = isCommandError(error) ? undefined : advice;
   const what = next === undefined ? error.message : `${error.message}. ${next}`;
   const lines = [code === undefined ? what : `${code}: ${what}`];
   for (let cause = error.cause; isError(cause); cause = cause.cause) {

@@ -31,6 +31,12 @@ test("a library error is printed with advice", () => {
   for (const code of Object.keys(NEXT_STEPS)) expect(page).toContain(`\`${code}\``);
 });
 
+test("attempts that run out in an outage are not blamed on other clients", () => {
+  const message = "Cannot commit: 101 attempts conflicted, the last with KHONSU_UNAVAILABLE";
+  const error = Object.assign(new Error(message), { code: "KHONSU_RETRIES_EXHAUSTED" });
+  expect(describeFailure(error)).toMatch(/UNAVAILABLE\. A shard cannot be reached/);
+});
+
 test("an error of another realm is printed with its code and its cause", () => {
   const error = runInNewContext('new Error("Cannot do it", { cause: new Error("gone") })');
   expect(describeFailure(Object.assign(error, { code: "KHONSU_UNAVAILABLE" }))).toBe(

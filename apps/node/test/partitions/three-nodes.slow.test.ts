@@ -149,6 +149,16 @@ test("a prepared statement finds the rows after another client has converted its
   }
 });
 
+test("a join does not prune by partition columns that another client has replaced (SQ-22)", async () => {
+  await run("CREATE TABLE j (shop INT, id INT, PRIMARY KEY (shop, id)) PARTITION BY HASH (shop)");
+  await run("INSERT INTO j SELECT 1, range FROM range(5)");
+  const statement = await session.prepare(
+    "SELECT count(*)::INT AS n FROM j JOIN eu.prices USING (id) WHERE j.shop = 1",
+  );
+  await khonsu("sql", "ALTER TABLE j PARTITION BY HASH (id)");
+  expect([...rowsOf((await all(await statement.query(undefined)))[0]!)]).toEqual([{ n: 5 }]);
+});
+
 test("a change of one value commits in one shard, also if it reads a copied table", async () => {
   await run("CREATE TABLE c (shop INT, id INT, n INT, PRIMARY KEY (shop, id)) PARTITION BY HASH (shop)");
   const commit = vi.spyOn(CoordinatorDriver.prototype, "commit");
@@ -253,6 +263,7 @@ test("while the shard of the marker is down, only statements that need its rows 
   expect(await run(`INSERT INTO eu.sales VALUES (${shop}, 9, 1) ON CONFLICT DO UPDATE SET n = 2`)).toBe(1);
   expect(await run(`UPDATE eu.sales SET n = abs(n) + 1 WHERE shop IN (${shop}, ${other})`)).toBe(11);
   expect(await run(`DELETE FROM eu.sales WHERE shop = ${shop} AND id = 9`)).toBe(1);
+  expect(await run("SELECT sum(n)::INT AS n FROM eu.prices")).toEqual([{ n: 50 }]);
   // The other nodes have not all met the table.
   for (const { address } of cluster.nodes) {
     const { stdout, stderr } = await quickKhonsu(

@@ -72,7 +72,8 @@ export class Layouts {
 
   /** The key of a partition that the transaction uses. @param number undefined for any, such as a copy */
   partition(layout: PartitionLayout, number: number | undefined): string {
-    if (number === undefined) return this.nearby(layout) ?? layout.keys[0]!;
+    const isRead = (key: string) => this.#state.tables.isKnown(key);
+    if (number === undefined) return this.nearby(layout) ?? layout.keys.find(isRead) ?? layout.keys[0]!;
     this.visit(number, layout.keys.length);
     return layout.keys[number]!;
   }
