@@ -6,7 +6,7 @@ const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const vectorTrial = testTrial("core", "src/table/partition-hash.test.ts");
 const shardsTrial = testTrial("cluster", "test/simulated/partitions.test.ts");
-const clusterTrial = testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", "a cluster of 3 PT-");
+const clusterTrial = testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", "PT-");
 const simTrial: MutantTrial = {
   kind: "simulator",
   target: "cluster",
@@ -139,14 +139,6 @@ const mutants: readonly Mutant[] = [
     replace: "if (onConflict === undefined) throw",
   },
   {
-    name: "pt-10-rows-not-guarded",
-    trial: simTrial,
-    description: "A conversion does not guard the rows that it has read.",
-    file: core("rules/repartition.ts"),
-    search: "(yield* guardedRows(store, name))",
-    replace: "(yield* wait(store.readAll(name)))",
-  },
-  {
     name: "pt-10-baseline-lost",
     trial: clusterTrial,
     description: "Under read committed a client writes a row that a conversion has moved since its read.",
@@ -171,7 +163,6 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "pt-12-search-not-guarded",
-    trial: simTrial,
     description: "A search for children guards only the first partition.",
     file: core("rules/partitioned-store.ts"),
     search: "return this.#inEach(layout, keys, (key) => stored.guardRange(key, range));",

@@ -306,6 +306,34 @@ export const PARTITION_CASES: Cases = {
     await compare(stores, async (tx, name) => tx.defineTable(name, PlainSale));
   },
 
+  "PT-12: of the deletion of a copied parent and a new child in any partition, the later one fails": async (
+    stores,
+  ) => {
+    await run(stores, async (tx) => {
+      for (const shop of [1, 2, 3, 4]) await tx.table("shops", Shop).insert({ shop });
+      await tx.defineTable("items", Item);
+      await tx.defineTable("lines", Line);
+    });
+    for (const isolation of LEVELS) {
+      for (const shop of [1, 2, 3, 4]) {
+        for (const isChildFirst of [true, false]) {
+          const sku = `${isolation} ${shop} ${isChildFirst}`;
+          await run(stores, (tx) => tx.table("items", Item).insert({ sku }));
+          const remove = (tx: TransactionContext) => tx.table("items", Item).delete(sku);
+          const add = (tx: TransactionContext) => tx.table("lines", Line).insert({ shop, sku });
+          const late = stores.first.begin({ isolation });
+          await stores.settle(Promise.resolve((isChildFirst ? remove : add)(late)));
+          await run(stores, (tx): unknown => (isChildFirst ? add : remove)(tx));
+          await assert.rejects(
+            stores.settle(late.commit()),
+            { code: /CONSTRAINT_VIOLATED|SERIALIZATION_FAILURE|WRITE_CONFLICT/ },
+            sku,
+          );
+        }
+      }
+    }
+  },
+
   "PT-12: defaults, checks and references apply across partitions and to copies": async (stores) => {
     await run(stores, async (tx) => {
       for (const shop of [1, 2, 3]) await tx.table("shops", Shop).insert({ shop });
