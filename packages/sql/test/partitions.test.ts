@@ -123,14 +123,17 @@ test.for([
   ["t LEFT JOIN u ON t.shop = 1 AND u.id = t.id WHERE t.n = 1", 40, undefined, undefined],
   ["t JOIN u ON u.shop = t.shop OR u.id = 0 WHERE t.shop = 1", 30, [1], undefined],
   ["t RIGHT JOIN u ON u.shop = 1 AND u.id = t.id WHERE u.n = 1", 40, undefined, undefined],
+  // The condition belongs to the left join, whose right side is the cross join.
+  ["t LEFT JOIN u CROSS JOIN v ON t.shop = 1 AND u.id = t.id WHERE t.n = 1", 40, undefined, undefined],
   ["t a JOIN t b ON a.n = b.n JOIN u ON u.id = a.id WHERE a.shop = 1", 200, undefined, undefined],
 ] as const)("the partitions of %s", async ([from, count, ofT, ofU]) => {
   await ask(`CREATE TABLE u ${COLUMNS} PARTITION BY HASH (shop) PARTITIONS 4`);
   await ask("INSERT INTO u FROM t");
+  await ask("CREATE TABLE v AS SELECT 1 AS one");
   const followed = followedKeys();
   expect(await ask(`SELECT count(*) FROM ${from}`)).toBe(String(count));
   const every = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
-  expect(followed()).toEqual([
+  expect(followed().filter((key) => key !== "v")).toEqual([
     ...(await keysOf("t", ...(ofT ?? every))),
     ...(await keysOf("u", ...(ofU ?? every))),
   ]);

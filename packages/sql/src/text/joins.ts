@@ -51,6 +51,8 @@ function tableIn(tokens: readonly Token[], join: JoinedTable["join"]): JoinedTab
   const { parts, alias, next } = tableAt(tokens, 0);
   const table = { parts, name: alias ?? parts.at(-1)!, join, terms: [], using: [] };
   const [word, ...clause] = tokens.slice(next);
+  // Otherwise joins are nested: in `a LEFT JOIN b CROSS JOIN c ON x`, the condition is that of the left join.
+  if ((word === undefined) !== (join === "list")) return undefined;
   if (word === undefined) return table;
   if (isWord(word, "on") && !outermost(clause).some((token) => isWord(token, "on", "using")))
     return outermost(clause).some(isAlternative) ? table : { ...table, terms: termsOf(clause) };
