@@ -3,10 +3,10 @@
  */
 import { join } from "node:path";
 import type { ClusterWatch, ClusterWatchOptions } from "@khonsu/cluster";
-import { Khonsu, rowType } from "@khonsu/core";
+import { Khonsu, rowType, type TransactionContext } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
 import { Int32 } from "apache-arrow";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
 import { watchDirectory } from "../../src/client/directory-watch.ts";
@@ -68,6 +68,43 @@ test.for(["keeps running", "resumes after each event"])(
     expect(kinds.filter((each) => each === "put")).toHaveLength(1);
   },
 );
+
+test.for([300, 11_000])("a watch finds a marker whose shard learns of its commit %i ms late", async (ms) => {
+  const cluster = await TestCluster.open({ seed: 1, nodes: 3, shards: 2 });
+  onTestFinished(() => cluster.close());
+  const { runtime } = cluster;
+  const session = cluster.node(1).session();
+  let decided = Promise.resolve();
+  for (const replica of cluster.ids.flatMap((id) => [...cluster.node(id).replicas])) {
+    const participate = replica.participate.bind(replica);
+    vi.spyOn(replica, "participate").mockImplementation((request) =>
+      ["prepare", "commit"].includes(request.kind)
+        ? participate(request)
+        : decided.then(() => participate(request)),
+    );
+  }
+  // The markers are in different shards, and only one of these decides.
+  const keys = ["a", "b"];
+  const forBoth = (step: (tx: TransactionContext, key: string) => unknown) =>
+    runtime.settle(
+      session.transact(async (tx) => {
+        for (const key of keys) await step(tx, key);
+      }),
+    );
+  for (const key of keys) await runtime.settle(session.transact((tx) => tx.defineTable(key, Sale)));
+  decided = new Promise((resolve) => runtime.schedule(ms, resolve));
+  await forBoth((tx, key) => tx.alterTable(key, BY_SHOP));
+  const watches = keys.map((key) => session.watch({ key, fromTimestamp: session.observed }));
+  const mirrors = keys.map(() => new Mirror());
+  const following = watches.map(async (watch, i) => {
+    for await (const { changes } of watch) mirrors[i]!.apply(changes);
+  });
+  await runtime.settle(decided);
+  await forBoth((tx, key) => tx.append(key, salesWith(0)));
+  await runtime.elapse(1000);
+  expect(mirrors.map((mirror) => mirror.has(6, 0))).toEqual([true, true]);
+  await runtime.settle(Promise.all([...watches.map((watch) => watch.return()), ...following]));
+});
 
 test("a watch of a directory reports partitions", async () => {
   using directory = new TemporaryDirectory("khonsu-partition-watch-");

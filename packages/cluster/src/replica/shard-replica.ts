@@ -641,8 +641,14 @@ export class ShardReplica {
     }
     await this.#awaitEpoch(epoch, this.#deadline());
     let result = changesFrom(after);
-    const markers = result.kind === "changes" ? markersAt(after) : undefined;
-    if (markers !== undefined) return markers;
+    let markers: ShardResponse | undefined;
+    let soughtUpTo = -1;
+    const seekMarkers = () => {
+      // PT-15: a marker from before `after` may still arrive here, and is then among no changes.
+      if (!seeksMarkers || soughtUpTo >= Math.min(after, log.machine.watermark)) return;
+      soughtUpTo = log.machine.watermark;
+      markers ??= markersAt(after);
+    };
     let checked = after;
     const isTelling = () => {
       // TX-28: no further commit can be installed at or below `upTo`, so each commit is examined once.
@@ -650,7 +656,9 @@ export class ShardReplica {
         checked = result.upTo;
         result = changesFrom(checked);
       }
-      return result.kind !== "changes" || result.commits.length > 0;
+      if (result.kind !== "changes") return true;
+      seekMarkers();
+      return markers !== undefined || result.commits.length > 0;
     };
     // A position that does not advance falls below the GC threshold. A watch that has just resumed gets a
     // new one at once, because it may resume again before this request ends.
@@ -661,6 +669,7 @@ export class ShardReplica {
       await log.until(isDone, runtime, Math.min(leftMs, positionMs));
       if (isTelling() || checked > after) break;
     }
+    if (markers !== undefined) return markers;
     if (hasLargeValue(result)) {
       // One commit wakes all watches. Encoding their responses in one turn would hold up the heartbeats.
       this.#largeChanges = this.#largeChanges.then(() => pause(runtime, 0));

@@ -32,7 +32,7 @@ export class ShardWatch {
 
   /**
    * @param cursors at least one, all of one shard and epoch
-   * @param seeksMarkers whether the first response has to tell of the partitioned tables that exist already
+   * @param seeksMarkers whether the first responses have to tell of the partitioned tables that exist already
    */
   constructor(
     access: ShardAccess,
@@ -82,7 +82,8 @@ export class ShardWatch {
     }
     // The shard may have been upgraded since, and the response would then lack the changes of partitions.
     if (!watchedPartitions && (await features(true)).watchedPartitions) return this.next();
-    if (watchedPartitions) this.#seeksMarkers = false;
+    // Only a replica that is past the position has all markers from before it.
+    if (watchedPartitions && changes !== undefined && changes.upTo > this.#after) this.#seeksMarkers = false;
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
   }
 
