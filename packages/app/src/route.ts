@@ -58,7 +58,8 @@ export function routeFor(route: string, text: string | undefined): string {
     const isText = typeof value === "string" && value !== "" && value.length <= VALUE_LENGTH_MAX;
     return isText || typeof value === "number" ? String(value) : placeholder;
   });
-  return filled.length <= ROUTE_LENGTH_MAX && !/\p{Surrogate}/u.test(filled) ? filled : route;
+  const isKey = filled.length <= ROUTE_LENGTH_MAX && !/\p{Surrogate}/u.test(filled);
+  return isKey && !isPartitionRoute(filled) ? filled : route;
 }
 
 /** A call asks several times on its way through a node. */

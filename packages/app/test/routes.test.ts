@@ -47,6 +47,11 @@ test.each([
   expect(routeFor("shop-{shop}/{n}", args)).toBe(route);
 });
 
+test("no argument turns an ordinary route into that of a partition", () => {
+  for (const shop of ["\0khonsu\0orders\u000016.3", "\0khonsu\0x"])
+    expect(routeFor("{shop}", JSON.stringify({ shop }))).toBe("{shop}");
+});
+
 describe.each(STORES)("on %s", (_, open) => {
   test("outcomes are stored by the route that the arguments name, unless those are invalid", async () => {
     await using subject = await open();
