@@ -19,15 +19,17 @@ export interface FeatureSwitchOptions {
 
 /** How long an attempt waits for the other nodes and the log, in milliseconds. */
 const ATTEMPT_MS = 1000;
-/** The time until transactions start another attempt, after one that ended or timed out, in milliseconds. */
+/** An attempt that takes this long has waited for a silent node, even if it then ends without that node. */
+const SLOW_MS = 250;
+/** The time until transactions start another attempt, after a quick or a slow one, in milliseconds. */
 const COOLDOWN_MS = 250;
-const TIMEOUT_COOLDOWN_MS = 5000;
+const SLOW_COOLDOWN_MS = 5000;
 
 export class FeatureSwitch {
   readonly #options: FeatureSwitchOptions;
   #attempt: Promise<void> | undefined = undefined;
   #notBefore = Number.NEGATIVE_INFINITY;
-  #hasTimedOut = false;
+  #wasSlow = false;
 
   constructor(options: FeatureSwitchOptions) {
     this.#options = options;
@@ -56,7 +58,7 @@ export class FeatureSwitch {
     if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
     const attempt = this.attempt();
     // A node that does not respond must not delay commits more than once.
-    return this.#hasTimedOut ? undefined : attempt;
+    return this.#wasSlow ? undefined : attempt;
   }
 
   /** Switches to a version that all nodes are known to have. Rejects if the outcome is not known. */
@@ -69,16 +71,18 @@ export class FeatureSwitch {
 
   async #run(): Promise<void> {
     const { commonVersion, runtime } = this.#options;
+    const startedAt = runtime.now();
     const raised = Promise.resolve(commonVersion?.() ?? 0).then((version) => this.raiseTo(version));
-    this.#hasTimedOut = await new Promise<boolean>((resolve) => {
-      const cancel = runtime.schedule(ATTEMPT_MS, () => resolve(true));
+    await new Promise<void>((resolve) => {
+      const cancel = runtime.schedule(ATTEMPT_MS, resolve);
       const end = (): void => {
         cancel();
-        resolve(false);
+        resolve();
       };
       raised.then(end, end);
     });
-    this.#notBefore = runtime.now() + (this.#hasTimedOut ? TIMEOUT_COOLDOWN_MS : COOLDOWN_MS);
+    this.#wasSlow = runtime.now() - startedAt >= SLOW_MS;
+    this.#notBefore = runtime.now() + (this.#wasSlow ? SLOW_COOLDOWN_MS : COOLDOWN_MS);
     this.#attempt = undefined;
   }
 }

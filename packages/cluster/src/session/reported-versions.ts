@@ -124,8 +124,10 @@ export async function callPassively(shards: ShardAccess, shard: number): Promise
   const response = await shards.ask(shard, request).catch(() => undefined);
   // An earlier version is not recorded, or else nothing might ever ask the shard to raise it.
   if (response?.kind === "featureVersion" && response.version >= OMITTED_VALUES_VERSION) {
-    const reported = Math.max(reportedVersion(shards, shard), Math.min(response.version, LATEST_VERSION));
-    knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
+    const reported = Math.min(response.version, LATEST_VERSION);
+    // The same version keeps its entry, which limits how often the shard is asked to raise it.
+    if (reported > reportedVersion(shards, shard))
+      knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
   }
   return response;
 }

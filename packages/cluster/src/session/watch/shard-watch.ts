@@ -11,7 +11,7 @@ import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
 import { WATCHED_PARTITIONS_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
-import { versionOfShard } from "../reported-versions.ts";
+import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
 import { featuresOf, type ShardFeatures } from "../shard-features.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
@@ -67,8 +67,10 @@ export class ShardWatch {
 
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
-    const features = (isExact: boolean) => featuresFor(this.#access, this.#runtime, this.shard, isExact);
-    const { rows, tables, watchedPartitions } = await features(false);
+    const reported = reportedFeatures(this.#access, this.shard);
+    const { rows, tables, watchedPartitions } = reported.tables
+      ? reported
+      : await featuresFor(this.#access, this.#runtime, this.shard);
     let changes = await this.#call(
       watchedPartitions,
       rows ? this.#followedFrom : undefined,
@@ -81,10 +83,24 @@ export class ShardWatch {
       if (changes !== undefined) this.#followedFrom = changes.upTo;
     }
     // The shard may have been upgraded since, and the response would then lack the changes of partitions.
-    if (!watchedPartitions && (await features(true)).watchedPartitions) return this.next();
+    if (!watchedPartitions && (await this.#isUpgraded(tables))) return this.next();
     // Only a replica that is past the position has all markers from before it.
     if (watchedPartitions && changes !== undefined && changes.upTo > this.#after) this.#seeksMarkers = false;
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
+  }
+
+  /**
+   * A request that may raise the version waits for every silent node, and would delay each response.
+   *
+   * @param isPassive whether all nodes know the request that only reports it
+   */
+  async #isUpgraded(isPassive: boolean): Promise<boolean> {
+    const response = isPassive ? await callPassively(this.#access, this.shard) : undefined;
+    const features =
+      response?.kind === "featureVersion"
+        ? featuresOf(response.version)
+        : await featuresFor(this.#access, this.#runtime, this.shard, true);
+    return features.watchedPartitions;
   }
 
   get #after(): CommitTimestamp {
