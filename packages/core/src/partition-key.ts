@@ -5,6 +5,8 @@
 
 /** All reserved keys begin with this, and so sort before ordinary names. @internal */
 export const PARTITION_PREFIX = "\u0000khonsu\u0000";
+/** The first key after those with that prefix. @internal */
+export const PARTITIONS_END = "\u0000khonsu\u0001";
 
 /** @internal */
 export interface PartitionName {
@@ -57,9 +59,17 @@ export function tableOfKey(key: string): string {
   return partitionNameOf(key)?.table ?? key;
 }
 
-/** A scan shows partitions only if its range begins among the reserved keys (PT-8). @internal */
-export function isHiddenFrom(range: { readonly low: string }, key: string): boolean {
-  return isPartitionKey(key) && !range.low.startsWith(PARTITION_PREFIX);
+/**
+ * A scan shows partitions only if its whole range has their prefix (PT-8). Its beginning cannot decide that,
+ * because a later page may begin at an ordinary key with the prefix.
+ *
+ * @internal
+ */
+export function isHiddenFrom(
+  { low, high }: { readonly low: string; readonly high: string | undefined },
+  key: string,
+): boolean {
+  return isPartitionKey(key) && (low < PARTITION_PREFIX || high === undefined || high > PARTITIONS_END);
 }
 
 const QUOTED_KEY = /"\\u0000khonsu\\u0000((?:[^"\\]|\\.)+?)\\u0000\d+[.*]\d+"/g;

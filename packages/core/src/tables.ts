@@ -15,6 +15,7 @@ export {
   isHiddenFrom,
   isPartitionKey,
   PARTITION_PREFIX,
+  PARTITIONS_END,
   type PartitionName,
   partitionKey,
   partitionNameOf,

@@ -128,8 +128,8 @@ const mutants: readonly Mutant[] = [
     name: "pt-8-reserved-keys-scanned",
     description: "A scan shows the keys of partitions.",
     file: core("partition-key.ts"),
-    search: "return isPartitionKey(key) && !range",
-    replace: "return false && !range",
+    search: "return isPartitionKey(key) && (low",
+    replace: "return false && (low",
   },
   {
     name: "pt-9-resolver-accepted",

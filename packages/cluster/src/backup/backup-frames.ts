@@ -5,6 +5,7 @@ import {
   encodeDefinition,
   isPartitionKey,
   PARTITION_PREFIX,
+  PARTITIONS_END,
   type TableSummary,
   transferOf,
 } from "@khonsu/core/tables";
@@ -75,8 +76,12 @@ export async function listPartitions(tx: TransactionContext): Promise<readonly T
   return reserved.filter(({ key }) => isPartitionKey(key));
 }
 
-/** Only a scan that begins among the reserved keys shows them (PT-8). */
-export const ALL_STORED = [{ to: PARTITION_PREFIX }, { from: PARTITION_PREFIX }] as const;
+/** Only a scan that stays among the reserved keys shows them (PT-8). */
+export const ALL_STORED = [
+  { to: PARTITION_PREFIX },
+  { prefix: PARTITION_PREFIX },
+  { from: PARTITIONS_END },
+] as const;
 
 /** @internal All keys as they are stored, in order. A partitioned table is never in memory as a whole. */
 export async function* keysToBackUp(tx: TransactionContext): AsyncGenerator<readonly [string, RecordBatch]> {

@@ -5,11 +5,11 @@ import {
   type CommitCoordinator,
   type ShardAccess,
 } from "@khonsu/cluster";
-import { rowType } from "@khonsu/core";
-import { PartitionLayout } from "@khonsu/core/tables";
+import { rowType, type ScanOptions } from "@khonsu/core";
+import { PARTITION_PREFIX, PartitionLayout } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { batch, inCluster, scanKeys } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
 import { LEVELS } from "../../../testkit/src/transaction-suite/tables/families.ts";
@@ -208,4 +208,21 @@ test("PT-10: a table that exceeds a message is converted", () =>
       expect(await run((tx) => layoutFaults(tx, "visits"))).toEqual([]);
       expect(await run((tx) => tx.table("visits", BareVisit).count())).toBe(rows.length);
     }
+  }));
+
+test("PT-8: a scan that continues after an ordinary key with the reserved prefix shows no partition", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    // They fill more than a page, and sort before the partitions.
+    const keys = Array.from({ length: 300 }, (_, i) => `${PARTITION_PREFIX}a${1000 + i}`);
+    const fill: Body = async (tx) => {
+      await tx.defineTable("shops", Shop);
+      for (const key of keys) tx.write(key, batch(1));
+    };
+    await cluster.runtime.settle(session.transact(fill));
+    const scan = (options?: ScanOptions) =>
+      cluster.runtime.settle(session.transact((tx) => scanKeys(tx, options)));
+    expect(await scan()).toEqual([...keys, "shops"]);
+    expect(await scan({ from: keys.at(-1)! })).toEqual([keys.at(-1), "shops"]);
+    expect(await scan({ prefix: PARTITION_PREFIX })).toHaveLength(keys.length + SHARDS);
   }));
