@@ -63,7 +63,7 @@ export class Contest implements AsyncDisposable {
   async measure(name: string, entrants: readonly Entrant[]): Promise<MeasuredRow[]> {
     const { rounds, progress } = this.plan;
     const subjects = entrants.map(({ audited, callers, name = audited.store.name, isolation }) =>
-      timed(name, this.plan, [], (seconds) => audited.drive(seconds, callers, isolation)),
+      timed(name, this.plan, [], (seconds) => audited.drive(seconds, callers, { isolation })),
     );
     const rows = await compare([{ name, subjects, operations: 1 }], { suite: "orders", rounds, progress });
     for (const audited of this.#stores) await audited.audit(`"${name}"`);

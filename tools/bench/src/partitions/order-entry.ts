@@ -10,8 +10,8 @@ import type { Detail, SuiteResult } from "../report/row.ts";
 import { timed } from "../timed.ts";
 import { type MeasuredRun, median, microsecondsEach, rowsByNode, sharesOf, withCpuTime } from "./shares.ts";
 
-/** Three for each of 24 warehouses. Each calls one node, whichever has its warehouse. */
-const CALLERS = 72;
+/** Ten for each of 24 warehouses, as in TPC-C. They call one node, whether or not it has their warehouse. */
+const CALLERS = 240;
 /** The default is ten minutes. */
 const COOLDOWN_MS = 3000;
 const JOIN_ROUNDS_MAX = 90;
@@ -19,7 +19,6 @@ const JOIN_ROUNDS_MAX = 90;
 interface Subject {
   readonly audited: AuditedStore;
   readonly nodes: readonly NodeProcess[];
-  readonly runs: MeasuredRun[];
 }
 
 function settingsOf(shards: number, shardBytes = 0) {
@@ -32,30 +31,38 @@ async function start(contest: Contest, ...args: Parameters<typeof NodeStore.crea
   return {
     audited: await contest.start(store, CALLERS),
     nodes: store.cluster.members as NodeProcess[],
-    runs: [],
   };
 }
 
 export async function threeNodes(contest: Contest): Promise<SuiteResult> {
-  const { plan } = contest;
   const all = [
     await start(contest, "three nodes", 3, settingsOf(3)),
     await start(contest, "one node", 1, settingsOf(1)),
     await start(contest, "one node, not partitioned", 1),
   ];
-  const subjects = all.map(({ audited, nodes, runs }) =>
-    timed(audited.store.name, plan, runs, (seconds) =>
-      withCpuTime(nodes, () => audited.drive(seconds, CALLERS)),
+  const results = [await measure(contest, all, false), await measure(contest, all, true)];
+  return { rows: results.flatMap(({ rows }) => rows), details: results.flatMap(({ details }) => details) };
+}
+
+async function measure({ plan }: Contest, all: readonly Subject[], isLocal: boolean): Promise<SuiteResult> {
+  const name = `order entry${isLocal ? " within one warehouse" : ""}, ${CALLERS} callers`;
+  const runs = all.map((): MeasuredRun[] => []);
+  const subjects = all.map(({ audited, nodes }, i) =>
+    timed(audited.store.name, plan, runs[i]!, (seconds) =>
+      withCpuTime(nodes, () => audited.drive(seconds, CALLERS, { isLocal })),
     ),
   );
-  const name = `order entry, ${CALLERS} callers`;
   const rows = await compare([{ name, subjects, operations: 1 }], { suite: "partitions", ...plan });
   const details: Detail[] = [];
-  for (const { audited, nodes, runs } of all) {
+  for (const [i, { audited, nodes }] of all.entries()) {
     await audited.audit(`"${name}"`);
-    const ratios = runs.map((run, round) => microsecondsEach(all[0]!.runs[round]!) / microsecondsEach(run));
-    const shares = await sharesOf(audited.store.name, nodes, runs);
-    details.push({ ...shares, "three nodes × this": Number(median(ratios).toFixed(2)) });
+    const ratios = runs[i]!.map((run, round) => microsecondsEach(runs[0]![round]!) / microsecondsEach(run));
+    details.push({
+      case: name,
+      subject: audited.store.name,
+      ...(await sharesOf(nodes, runs[i]!)),
+      "three nodes × this": Number(median(ratios).toFixed(2)),
+    });
   }
   return { rows, details };
 }
@@ -88,7 +95,10 @@ export async function fourthNode(contest: Contest): Promise<SuiteResult> {
     await audited.drive(contest.plan.compileSeconds, CALLERS);
     const after = [await drive(), await drive(), await drive()];
     await audited.audit("a fourth node has joined");
-    return { rows: [], details: [{ ...(await sharesOf("a fourth node joins", four, after)), ...joined }] };
+    return {
+      rows: [],
+      details: [{ case: "a fourth node joins", ...(await sharesOf(four, after)), ...joined }],
+    };
   } finally {
     await fourth.end("SIGKILL");
   }

@@ -31,13 +31,8 @@ export function median(numbers: readonly number[]): number {
   return numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!;
 }
 
-export async function sharesOf(
-  name: string,
-  nodes: readonly NodeProcess[],
-  runs: readonly MeasuredRun[],
-): Promise<Detail> {
+export async function sharesOf(nodes: readonly NodeProcess[], runs: readonly MeasuredRun[]): Promise<Detail> {
   return {
-    case: name,
     "node µs a transaction": Math.round(median(runs.map(microsecondsEach))),
     "% of the rows": percentages(await rowsByNode(nodes)),
     "% of the CPU time": percentages(

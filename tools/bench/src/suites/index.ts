@@ -48,7 +48,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   flight: suite(flight, 3, 1),
   smallbank: suite(smallBank, 7, 3),
   orders: { measure: orders, minutes: minutesOfOrders },
-  partitions: suite(partitions, 6, 2),
+  partitions: suite(partitions, 9, 3),
   ycsb: suite(ycsb, 12, 5),
   cluster: suite(cluster, 20, 4.5),
   split: suite(split, 5, 1),

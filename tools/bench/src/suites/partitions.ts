@@ -8,7 +8,7 @@ import type { SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const WAREHOUSES = 24;
-const FULL = { items: 5000, operations: 5000, rounds: 7, seconds: 2, warmSeconds: 1, compileSeconds: 20 };
+const FULL = { items: 5000, operations: 5000, rounds: 5, seconds: 3, warmSeconds: 1, compileSeconds: 40 };
 const QUICK = { items: 1000, operations: 1000, rounds: 3, seconds: 1, warmSeconds: 0, compileSeconds: 3 };
 
 type Group = (options: SuiteOptions, plan: typeof FULL) => Promise<SuiteResult>;

@@ -3,8 +3,12 @@ import { audit } from "../audit/audit.ts";
 import type { Totals } from "../audit/totals.ts";
 import type { Scale } from "../workload/distributions.ts";
 import type { Acknowledged, Ran } from "../workload/drive.ts";
-import { Terminal } from "../workload/terminal.ts";
+import { Terminal, type Terminals } from "../workload/terminal.ts";
 import type { OrderStore } from "./order-store.ts";
+
+interface DriveOptions extends Pick<Terminals, "isLocal"> {
+  readonly isolation?: "serializable" | undefined;
+}
 
 export class AuditedStore {
   readonly store: OrderStore;
@@ -27,11 +31,9 @@ export class AuditedStore {
     return audited;
   }
 
-  async drive(seconds: number, callers: number, isolation?: "serializable"): Promise<Ran> {
-    const ran = await this.store.drive(
-      { scale: this.#scale, seed: ++this.#seed, seconds, callers },
-      isolation,
-    );
+  async drive(seconds: number, callers: number, { isolation, isLocal }: DriveOptions = {}): Promise<Ran> {
+    const run = { scale: this.#scale, seed: ++this.#seed, seconds, callers, isLocal };
+    const ran = await this.store.drive(run, isolation);
     this.#count(ran);
     return ran;
   }

@@ -12,6 +12,8 @@ export interface Terminals {
   readonly scale: Scale;
   readonly callers: number;
   readonly seed: number;
+  /** Whether no order or payment uses a second warehouse. Default: some do, as in TPC-C. */
+  readonly isLocal?: boolean | undefined;
 }
 
 export class Terminal {
@@ -21,9 +23,11 @@ export class Terminal {
   readonly #homes: readonly number[];
   /** The district whose stock level this terminal checks. */
   readonly #district: number;
+  readonly #isLocal: boolean;
 
   /** @param caller counted from 0 */
-  constructor({ scale, callers, seed }: Terminals, caller: number) {
+  constructor({ scale, callers, seed, isLocal = false }: Terminals, caller: number) {
+    this.#isLocal = isLocal;
     this.#scale = scale;
     this.#random = new Prng(`orders/${seed}`).split(caller);
     this.#homes = upTo(Math.ceil(scale.warehouses / callers)).map(
@@ -81,8 +85,9 @@ export class Terminal {
     return skewed(this.#random, SKEWS.customer, this.#scale.customers);
   }
 
-  /** `w` itself if it is the only warehouse. */
+  /** `w` itself if it is the only warehouse, or the terminal uses no other. */
   #otherThan(w: number): number {
+    if (this.#isLocal) return w;
     const { warehouses } = this.#scale;
     return ((w + this.#random.integer(0, Math.max(0, warehouses - 2))) % warehouses) + 1;
   }
