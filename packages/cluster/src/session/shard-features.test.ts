@@ -16,7 +16,7 @@ test("each feature begins at the version with which it was released", () => {
     ["records"],
     ["shortSchema", "lockReads"],
     ["mixedRows", "omittedValues"],
-    ["earlierCommits", "partialRecords"],
+    ["earlierCommits", "partialRecords", "watchedPartitions"],
   ]);
 });
 
