@@ -15,7 +15,7 @@ export interface PlannedTable extends TableName, TableShape {
   readonly isRead: boolean;
   /** The positions of columns that the statement gets as the engine's copy holds them. */
   readonly raw?: readonly number[] | undefined;
-  /** Rows that fail one of these have no effect on the statement, so their partitions need not be read. */
+  /** Rows that fail one of these do not affect the statement, so their partitions are not read. @internal */
   readonly filters?: readonly Condition[] | undefined;
 }
 
