@@ -51,7 +51,10 @@ export class ReadConfirmation {
   /** Resends the request to the voters if their responses are late. */
   repeat(leader: Leader): void {
     const sequence = this.reads.retryConfirmation();
-    if (sequence !== undefined) this.sendRequest(leader, sequence);
+    if (sequence === undefined) return;
+    this.sendRequest(leader, sequence);
+    // The voters that have not responded may have been removed, and then no further response comes.
+    this.onConfirmed(this.context.self, sequence);
   }
 
   private sendRequest(leader: Leader, sequence: number): void {

@@ -6,6 +6,7 @@ import { NO_SLOT, slot } from "../log/slot.ts";
 import { resolveOptions } from "../options.ts";
 import { Outbox } from "../outbox.ts";
 import { replicaId } from "../replica-id.ts";
+import { ReadConfirmation } from "./read-confirmation.ts";
 import { Reads } from "./reads.ts";
 
 const self = replicaId(1);
@@ -119,4 +120,24 @@ test("a request is abandoned once all its reads have timed out, and a later read
     return context.outbox.take(now).map((effect) => effect.kind === "readRefused" && effect.id);
   };
   expect([refusedAt(9), refusedAt(10), refusedAt(14)]).toEqual([[], [], [1, 2]]);
+});
+
+test("PX-17 a confirmation ends once the only voter that has not responded is removed", () => {
+  const context = contextOf();
+  const reads = new Reads(context, 0);
+  const learner = { decided: slot(5), configuration: { voters: [self, replicaId(2)], quorums: "majority" } };
+  const lease = { held: false, isDue: false, extend() {} };
+  const leader = { established: true, ballot: 1 } as never;
+  const confirmation = new ReadConfirmation(context, learner as never, reads, lease as never);
+  const isConfirmedLater = () => {
+    context.now += context.options.retryTicks;
+    confirmation.repeat(leader);
+    reads.release(slot(5));
+    return context.outbox.take(0).some(({ kind }) => kind === "readReady");
+  };
+  confirmation.request(1, false, self);
+  confirmation.confirm(leader);
+  expect(isConfirmedLater()).toBe(false);
+  learner.configuration = { voters: [self], quorums: "majority" };
+  expect(isConfirmedLater()).toBe(true);
 });
