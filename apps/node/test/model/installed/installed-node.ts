@@ -63,6 +63,8 @@ export class InstalledNode<A extends AppType> {
     await this.#process.end("SIGKILL");
     this.#saveNextVersion();
     expect(await this.#process.start(" serves at "), this.#process.log).toBe(true);
+    // The build finds the module of a thread only if it is listed.
+    expect(this.#process.log).not.toContain("Cannot find module");
   }
 
   /** What a function has thrown, from the log, or else the error itself. */
