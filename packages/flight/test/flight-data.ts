@@ -1,6 +1,7 @@
 /** Turns tables into FlightData and back, using the bytes of apache-arrow's own streams. */
 import { create } from "@bufbuild/protobuf";
-import { Message, type Table, tableFromIPC, tableToIPC } from "apache-arrow";
+import { batchForIpc } from "@khonsu/core";
+import { Message, Table, tableFromIPC, tableToIPC } from "apache-arrow";
 import {
   type FlightData,
   FlightDataSchema,
@@ -16,7 +17,9 @@ export function pathOf(...path: string[]): FlightDescriptor {
 }
 
 export function toFlightData(table: Table, flightDescriptor: FlightDescriptor): FlightData[] {
-  const bytes = tableToIPC(table, "stream");
+  // The writer applies the offset of a sliced column of views twice, and so leaves out rows.
+  const batches = table.batches.map((batch) => (batch.numRows === 0 ? batch : batchForIpc(batch)));
+  const bytes = tableToIPC(new Table(table.schema, batches), "stream");
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const messages: FlightData[] = [];
   for (let at = 0; ; ) {

@@ -10,6 +10,7 @@ import {
   Table,
   tableFromArrays,
   Utf8,
+  Utf8View,
   vectorFromArray,
 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -57,6 +58,17 @@ test("rows round-trip, in messages of limited size", async () => {
   expect(toTable(messages).toArray().map(String)).toEqual(table.toArray().map(String));
   expect(messages.length).toBeGreaterThan(8);
   for (const { dataBody } of messages) expect(dataBody.length).toBeLessThanOrEqual(4096);
+});
+
+test("a slice of a column of views keeps its rows in both directions", async () => {
+  const texts = ["left out", "short", null, "too long to be kept in its view"];
+  const slice = new Table({ text: vectorFromArray(texts, new Utf8View()) }).slice(1);
+  await put("uploaded", slice);
+  source.tables.set("stored", slice);
+  for (const name of ["uploaded", "stored"]) {
+    const messages = await all(served.client.doGet({ ticket: Buffer.from(name) }));
+    expect([...toTable(messages).getChild("text")!]).toEqual(texts.slice(1));
+  }
 });
 
 test("a dictionary is sent again when it changes", async () => {
