@@ -1,5 +1,5 @@
 import { create } from "@bufbuild/protobuf";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { TransportError } from "../errors.ts";
 import { DescribeResponseSchema, type ExchangeRequest } from "../gen/khonsu/client/v1/client_pb.ts";
@@ -59,4 +59,32 @@ test("closing a link to a silent node ends all its HTTP requests", async () => {
   }
   link.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "closed"));
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, true]);
+});
+
+test("a WebSocket that could not be opened is tried again, less and less often", async () => {
+  const runtime = Object.assign(new ManualClock(), { random: () => 0.5 });
+  const attempts: number[] = [];
+  class FailingSocket {
+    onerror: (() => void) | null = null;
+    constructor() {
+      attempts.push(runtime.now());
+      queueMicrotask(() => this.onerror?.());
+    }
+    close(): void {}
+  }
+  vi.stubGlobal("WebSocket", FailingSocket);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  async function* exchange({ questions }: ExchangeRequest) {
+    yield {
+      replies: questions.map(({ number }) => ({ number, reply: { case: "answer", value: POLL.body } })),
+    };
+  }
+  const socket = { address: "a:1", authorization: () => undefined };
+  const link = new ExchangeLink({ ...LINK, client: { exchange } as never, runtime, socket });
+  const began = runtime.now();
+  for (let i = 0; i < 20; i++) {
+    expect(await link.call(POLL, 18_000)).toEqual(POLL.body);
+    runtime.pass(5000);
+  }
+  expect(attempts.map((at) => at - began)).toEqual([0, 15_000, 45_000]);
 });

@@ -45,6 +45,11 @@ interface Wait extends Sized {
  * that is this old keeps its HTTP request. A wait is no longer, so there is usually one such request.
  */
 const RESENT_MAX_MS = 10_000;
+/**
+ * A page cannot tell a proxy or an older node that refuses a WebSocket from an outage, so it tries again
+ * after this time. The time doubles, because each attempt may delay the long polls.
+ */
+const SOCKET_RETRY_MS = 15_000;
 
 export class ExchangeLink implements ClientLink {
   readonly address: string;
@@ -59,8 +64,10 @@ export class ExchangeLink implements ClientLink {
   /** Ends the newest HTTP requests of long polls. */
   #waiting = new AbortController();
   #isResending = false;
-  /** Undefined once a socket could not be opened, for example through a proxy or to an older node. */
-  #socket: WaitSocket | undefined;
+  readonly #socket: WaitSocket | undefined;
+  /** Long polls use HTTP requests until then, because the socket could not be opened. */
+  #socketRetryAt = Number.NEGATIVE_INFINITY;
+  #socketFailures = 0;
   #onBroken: (error: TransportError) => void = () => {};
 
   constructor(options: ExchangeLinkOptions) {
@@ -79,7 +86,7 @@ export class ExchangeLink implements ClientLink {
       new WaitSocket(options.socket, runtime, {
         onReply: (reply) => this.#onReply(reply),
         onRefused: () => {
-          this.#socket = undefined;
+          this.#socketRetryAt = runtime.now() + SOCKET_RETRY_MS * 2 ** this.#socketFailures++;
           this.#resend();
         },
         onClosed: (cause) => {
@@ -108,7 +115,7 @@ export class ExchangeLink implements ClientLink {
   #send(request: Question, bytes: number, isWait: boolean): void {
     if (isWait) {
       this.#waits.set(request.number, { request, bytes });
-      if (this.#socket === undefined) this.#resend();
+      if (this.#socket === undefined || this.#options.runtime.now() < this.#socketRetryAt) this.#resend();
       else this.#socket.send(request);
       return;
     }
