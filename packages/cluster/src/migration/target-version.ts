@@ -2,6 +2,7 @@
 import { ClusterError } from "../errors.ts";
 import type { ShardRequest } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { unlessUnknown } from "../ports/unknown-request.ts";
 import { MERGE_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../shard/feature-versions.ts";
 
 export class TargetVersion {
@@ -9,7 +10,7 @@ export class TargetVersion {
   readonly #shard: number;
   /** The target has at least this version. */
   #known = MERGE_VERSION;
-  /** The highest version that was requested. */
+  /** The highest version that the target has been asked for. */
   #requested = MERGE_VERSION;
 
   constructor(shards: Pick<ShardAccess, "ask">, shard: number) {
@@ -26,33 +27,39 @@ export class TargetVersion {
     // Nodes whose highest feature is rows read their chunks at any version, and switch when a client requests
     // it.
     if (version === ROWS_VERSION && this.#requested >= version) return;
-    const hasResponded = await this.#request(version);
-    if (version <= ROWS_VERSION || this.#known >= version) return;
-    if (hasResponded) throw new Error(`Shard ${this.#shard} has not switched to feature version ${version}`);
-    throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach shard ${this.#shard}, to which keys move`, {
-      retryable: true,
-    });
+    await this.#request(version);
+    if (version > ROWS_VERSION && this.#known < version)
+      throw new Error(`Shard ${this.#shard} has not switched to feature version ${version}`);
   }
 
-  /** Whether the target accepts a chunk in fragments. It switches if all nodes support them. */
+  /**
+   * Whether the target accepts a chunk in fragments. It switches if all nodes support them.
+   *
+   * @throws ClusterError `KHONSU_UNAVAILABLE`
+   */
   async takesFragments(): Promise<boolean> {
     const isKnown = (): boolean => this.#known >= WIDENING_VERSION;
     if (!isKnown()) await this.#request(this.#known);
     return isKnown();
   }
 
-  /** Resolves with whether the target has responded. */
-  async #request(atLeast: number): Promise<boolean> {
-    this.#requested = Math.max(this.#requested, atLeast);
-    const hasResponded = await this.#call({ kind: "featureVersion", isOfNode: false, atLeast });
+  async #request(atLeast: number): Promise<void> {
+    const isUnderstood = await this.#call({ kind: "featureVersion", isOfNode: false, atLeast });
     // Earlier releases reject `atLeast`.
-    if (hasResponded || atLeast !== ROWS_VERSION) return hasResponded;
-    return this.#call({ kind: "featureVersion", isOfNode: false });
+    if (!isUnderstood && atLeast === ROWS_VERSION)
+      await this.#call({ kind: "featureVersion", isOfNode: false });
+    this.#requested = Math.max(this.#requested, atLeast);
   }
 
+  /** Resolves with false if a node does not know the request. */
   async #call(request: ShardRequest): Promise<boolean> {
-    const response = await this.#shards.ask(this.#shard, request).catch(() => undefined);
-    if (response?.kind === "featureVersion") this.#known = Math.max(this.#known, response.version);
-    return response?.kind === "featureVersion";
+    try {
+      const response = await this.#shards.ask(this.#shard, request).catch(unlessUnknown);
+      if (response?.kind === "featureVersion") this.#known = Math.max(this.#known, response.version);
+      return response !== undefined;
+    } catch (cause) {
+      const message = `Cannot reach shard ${this.#shard}, to which keys move`;
+      throw new ClusterError("KHONSU_UNAVAILABLE", message, { retryable: true, cause });
+    }
   }
 }

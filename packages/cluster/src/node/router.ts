@@ -5,7 +5,6 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
-import { messageOf } from "@khonsu/core/errors";
 import { ClusterError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 import { releaseOf } from "../ports/claim-request.ts";
@@ -19,6 +18,7 @@ import {
 import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
 import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
+import { reasonOf } from "../ports/unknown-request.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
 import { backoff, pause } from "../time/pause.ts";
@@ -294,7 +294,7 @@ function needsHistory(request: ShardRequest): boolean {
 }
 
 function toUnavailable(error: unknown): ShardResponse {
-  return without(messageOf(error));
+  return without(reasonOf(error));
 }
 
 function without(message: string): ShardResponse {
