@@ -704,9 +704,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Whether the shard of `key` accepts row-level changes. */
   async takesRows(key: string): Promise<boolean> {
     this.checkConfinement(key);
-    const request = { wanted: TABLES_VERSION, mayCall: this.consistency !== "available" };
-    const version = await versionOfOwner(this.host, key, request);
-    return (version === undefined ? this.#reportedFeatures(key) : featuresOf(version)).rows;
+    // The request may need a quorum, which a stale read must not wait for (TX-34).
+    if (this.consistency === "available") return this.#reportedFeatures(key).rows;
+    return featuresOf(await versionOfOwner(this.host, key, { wanted: TABLES_VERSION })).rows;
   }
 
   /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */

@@ -1,13 +1,19 @@
 /**
  * Learns the feature versions of shards (TX-38). While nodes of earlier releases run, a shard may not accept
  * row-level changes, and transactions change whole tables instead. Or it may not store table definitions.
+ *
+ * A version comes only from a response or a refusal. A request that fails is repeated, or its error is
+ * thrown: a client that guessed would use the requests of an earlier release, which leave out partitions,
+ * keys and definitions.
  */
 
 import type { Runtime } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import { memoize } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { ServedResponse } from "../ports/messages.ts";
 import type { ShardAccess } from "../ports/shard-access.ts";
+import { unlessUnknown } from "../ports/unknown-request.ts";
 import { LATEST_VERSION, MERGE_VERSION, OMITTED_VALUES_VERSION } from "../shard/feature-versions.ts";
 import { within } from "../time/pause.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
@@ -20,15 +26,17 @@ const UNKNOWN_MS = 200;
 const PROBE_MS = 250;
 /** Old nodes refuse a probe, after which a router avoids them briefly. */
 const PROBE_INTERVAL_MS = 60_000;
+/** How often a request may fail although its shard responds to others. */
+const FAILURES_MAX = 4;
 
 interface Probe {
-  readonly nextAt: number;
+  nextAt: number;
   first: Promise<void> | undefined;
 }
 
 interface Known {
-  /** Undefined: the shard could not be reached. */
-  readonly version: Promise<number | undefined>;
+  /** Rejects if the request has failed. */
+  readonly version: Promise<number>;
   /** The shard epoch in the client's map at the time. */
   readonly epoch: number;
   /** According to the runtime's clock. */
@@ -48,21 +56,16 @@ export interface ShardClient {
 export interface VersionRequest {
   /** The version that the caller would like. A shard that is known to have it is not queried. */
   readonly wanted: number;
-  /** Whether to query the shard, which needs a quorum if it does not support rows yet. */
-  readonly mayCall: boolean;
   /** Whether to query again although the shard has recently reported an earlier version. */
   readonly isExact?: boolean;
 }
 
-/**
- * The feature version of the shard that owns `key`, even if the client's key map is out of date. Never
- * rejects. Undefined: the shard could not be reached.
- */
+/** As `versionOfShard`, for the shard that owns `key`, even if the client's key map is out of date. */
 export async function versionOfOwner(
   client: ShardClient,
   key: string,
   request: VersionRequest,
-): Promise<number | undefined> {
+): Promise<number> {
   const { placement } = client.shards;
   for (;;) {
     const { keys } = placement;
@@ -88,48 +91,30 @@ export function reportedFeatures(shards: ShardAccess, shard: number): ShardFeatu
   return featuresOf(reportedVersion(shards, shard));
 }
 
-export async function versionOfShard(
-  { runtime, shards }: ShardClient,
-  shard: number,
-  { wanted, mayCall, isExact }: VersionRequest,
-): Promise<number | undefined> {
-  const byShard = knownOf(shards);
-  const epoch = shards.placement.keys?.epochOf(shard) ?? 0;
-  const before = byShard.get(shard);
-  if (before !== undefined && before.reported >= wanted) return before.reported;
-  // New keys may have raised the version.
-  if (before?.epoch === epoch && runtime.now() < before.until && isExact !== true) return before.version;
-  if (!mayCall) return undefined;
-  const reported = before?.reported ?? MERGE_VERSION;
-  const fetched: Known = {
-    version: fetchVersion(shards, shard, epoch),
-    epoch,
-    until: Number.POSITIVE_INFINITY,
-    reported,
-  };
-  byShard.set(shard, fetched);
-  const version = await fetched.version;
-  const current = byShard.get(shard)!;
-  current.reported = Math.max(current.reported, Math.min(version ?? 0, LATEST_VERSION));
-  fetched.until = runtime.now() + (version === undefined ? UNKNOWN_MS : EARLIER_MS);
-  return version;
+/**
+ * Asks a shard to raise its version, and to report it. That needs a quorum if it does not support rows yet.
+ *
+ * @throws ClusterError `KHONSU_UNAVAILABLE`
+ */
+export function versionOfShard(client: ShardClient, shard: number, request: VersionRequest): Promise<number> {
+  return untilResponse(client.shards, shard, (isRepeated) =>
+    cachedVersion(client, shard, isRepeated ? { ...request, isExact: true } : request),
+  );
+}
+
+/** Asks in the background, for later transactions, since the cluster may have been upgraded. */
+export function refreshVersion(client: ShardClient, shard: number, wanted: number): void {
+  cachedVersion(client, shard, { wanted }).catch(() => {});
 }
 
 /**
- * Asks for the version without raising it, because older nodes cannot rejoin a shard whose version was
- * raised. Undefined: the request failed.
+ * Asks for the current version without raising it, because older nodes cannot rejoin a shard whose version
+ * was raised. Undefined: a node does not know the request, so it knows no declared tables either.
+ *
+ * @throws ClusterError `KHONSU_UNAVAILABLE`
  */
-export async function callPassively(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
-  const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
-  const response = await shards.ask(shard, request).catch(() => undefined);
-  // An earlier version is not recorded, or else nothing might ever ask the shard to raise it.
-  if (response?.kind === "featureVersion" && response.version >= OMITTED_VALUES_VERSION) {
-    const reported = Math.min(response.version, LATEST_VERSION);
-    // The same version keeps its entry, which limits how often the shard is asked to raise it.
-    if (reported > reportedVersion(shards, shard))
-      knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
-  }
-  return response;
+export function callPassively(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
+  return untilResponse(shards, shard, () => callPassivelyOnce(shards, shard));
 }
 
 /**
@@ -142,26 +127,85 @@ export function probeVersion({ runtime, shards }: ShardClient, shard: number): P
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };
   probesOf(shards).set(shard, probe);
-  const learned = callPassively(shards, shard).then(() => {});
+  const learned = callPassivelyOnce(shards, shard).then(
+    () => {},
+    () => {
+      probe.nextAt = runtime.now() + UNKNOWN_MS;
+    },
+  );
   if (last === undefined)
     probe.first = within(runtime, PROBE_MS, learned, () => {}).finally(() => (probe.first = undefined));
   return probe.first;
 }
 
-async function fetchVersion(shards: ShardAccess, shard: number, epoch: number): Promise<number | undefined> {
-  try {
-    const response = await callWithEpoch(shards, shard, epoch);
-    if (response.kind === "moved") shards.placement.learn?.(response.layout);
-    return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
-  } catch (error) {
-    return error instanceof ClusterError && error.code === "KHONSU_REQUEST_MALFORMED"
-      ? MERGE_VERSION
-      : undefined;
+/** A request for a version goes to each replica only once, so it fails even during an election. */
+async function untilResponse<T>(
+  shards: ShardAccess,
+  shard: number,
+  call: (isRepeated: boolean) => Promise<T>,
+): Promise<T> {
+  for (let failures = 0; ; ) {
+    try {
+      return await call(failures > 0);
+    } catch (error) {
+      const mayPass = codeOf(error) === "KHONSU_UNAVAILABLE" && (error as ClusterError).retryable;
+      if (!mayPass || ++failures === FAILURES_MAX) throw error;
+    }
+    // Every release knows this request, which waits for a leader.
+    await shards.ask(shard, { kind: "identities", keys: [] });
   }
 }
 
-/** Earlier releases reject the shard epoch, and a router reports that like any other failure. */
-function callWithEpoch(shards: ShardAccess, shard: number, epoch: number): Promise<ServedResponse> {
+async function cachedVersion(
+  { runtime, shards }: ShardClient,
+  shard: number,
+  { wanted, isExact }: VersionRequest,
+): Promise<number> {
+  const byShard = knownOf(shards);
+  const epoch = shards.placement.keys?.epochOf(shard) ?? 0;
+  const before = byShard.get(shard);
+  if (before !== undefined && before.reported >= wanted) return before.reported;
+  // New keys may have raised the version.
+  if (before?.epoch === epoch && runtime.now() < before.until && isExact !== true) return before.version;
+  const reported = before?.reported ?? MERGE_VERSION;
+  const fetched: Known = {
+    version: fetchVersion(shards, shard, epoch),
+    epoch,
+    until: Number.POSITIVE_INFINITY,
+    reported,
+  };
+  byShard.set(shard, fetched);
+  try {
+    const version = await fetched.version;
+    const current = byShard.get(shard)!;
+    current.reported = Math.max(current.reported, Math.min(version, LATEST_VERSION));
+    fetched.until = runtime.now() + EARLIER_MS;
+    return version;
+  } catch (error) {
+    fetched.until = runtime.now() + UNKNOWN_MS;
+    throw error;
+  }
+}
+
+async function callPassivelyOnce(shards: ShardAccess, shard: number): Promise<ServedResponse | undefined> {
+  const request = { kind: "featureVersion", isOfNode: false, isPassive: true } as const;
+  const response = await shards.ask(shard, request).catch(unlessUnknown);
+  // An earlier version is not recorded, or else nothing might ever ask the shard to raise it.
+  if (response?.kind === "featureVersion" && response.version >= OMITTED_VALUES_VERSION) {
+    const reported = Math.min(response.version, LATEST_VERSION);
+    // The same version keeps its entry, which limits how often the shard is asked to raise it.
+    if (reported > reportedVersion(shards, shard))
+      knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
+  }
+  return response;
+}
+
+/** One earlier release does not know the shard epoch, and the first one not the request. */
+async function fetchVersion(shards: ShardAccess, shard: number, epoch: number): Promise<number> {
   const request = { kind: "featureVersion", isOfNode: false } as const;
-  return shards.ask(shard, { ...request, epoch }).catch(() => shards.ask(shard, request));
+  const response =
+    (await shards.ask(shard, { ...request, epoch }).catch(unlessUnknown)) ??
+    (await shards.ask(shard, request).catch(unlessUnknown));
+  if (response?.kind === "moved") shards.placement.learn?.(response.layout);
+  return response?.kind === "featureVersion" ? response.version : MERGE_VERSION;
 }

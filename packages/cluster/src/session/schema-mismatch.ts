@@ -5,7 +5,7 @@ import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { ClusterState } from "./cluster-state.ts";
 import { runsOf } from "./operations.ts";
-import { probeVersion } from "./reported-versions.ts";
+import { callPassively } from "./reported-versions.ts";
 import { type Intent, stepsOf } from "./write-intent.ts";
 
 /**
@@ -44,7 +44,8 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
 
 /** Reads a single row if the write names one, because the table may be large. */
 async function committedSchema(tx: ClusterState, key: string, intent: Intent): Promise<Schema | undefined> {
-  await probeVersion(tx.host, tx.host.shards.placement.shardOf(key));
+  const { shards } = tx.host;
+  if (!tx.supportsTables(key)) await callPassively(shards, shards.placement.shardOf(key));
   if (tx.supportsTables(key)) return (await tx.tables.metadata(key))?.schema;
   const [step] = stepsOf(intent);
   if (step !== undefined && !("change" in step) && step.keyColumn !== undefined) {

@@ -29,7 +29,7 @@ import {
   toPut,
   toRowsOperation,
 } from "./operations.ts";
-import { reportedFeatures, versionOfShard } from "./reported-versions.ts";
+import { refreshVersion, reportedFeatures } from "./reported-versions.ts";
 import { guardsToSend } from "./rules/guard-log.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import {
@@ -188,9 +188,8 @@ function toMergeWrite(
   const sent = withNulls(tx, key, first);
   const columns = newTableColumns(tx, key, first, sent);
   const takesColumns = features.mixedRows;
-  // For later commits, since the cluster may have been upgraded. This one does not wait for the response.
   if (!takesColumns && (columns !== undefined || step === undefined))
-    void versionOfShard(tx.host, shard, { wanted: MIXED_ROWS_VERSION, mayCall: true });
+    refreshVersion(tx.host, shard, MIXED_ROWS_VERSION);
   const isByRow =
     step !== undefined &&
     !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step)) &&

@@ -7,7 +7,7 @@ import { isPartitionKey, isTextWithPartitioning, tableOfKey } from "@khonsu/core
 import { ClusterError } from "../../errors.ts";
 import type { ServedResponse, ShardRequest } from "../../ports/messages.ts";
 import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
-import { probeVersion, reportedVersion, type ShardClient } from "../reported-versions.ts";
+import { callPassively, reportedVersion, type ShardClient } from "../reported-versions.ts";
 
 type ChangesRequest = Extract<ShardRequest, { kind: "changes" }>;
 
@@ -24,7 +24,10 @@ export class EarlierClients {
     this.#node = node;
   }
 
-  /** @throws ClusterError `KHONSU_STORAGE_FORMAT` if the client must not get the response */
+  /**
+   * @throws ClusterError `KHONSU_STORAGE_FORMAT` if the client must not get the response, and
+   * `KHONSU_UNAVAILABLE` if that cannot be found out
+   */
   async check(shard: number, request: ShardRequest, response: ServedResponse): Promise<ServedResponse> {
     refusePartitions(response);
     if (request.kind === "changes" && response.kind === "changes")
@@ -42,18 +45,20 @@ export class EarlierClients {
     if (upTo > known) this.#unmarkedUpTo.set(name, upTo);
   }
 
-  /** @returns false if the shard could not be searched, so that the next request of the watch tries again */
+  /** @returns false if the keys or the snapshot are gone, so that the next request searches again */
   async #search(shard: number, { epoch, range }: ChangesRequest, at: CommitTimestamp): Promise<boolean> {
     const { shards } = this.#node;
-    await probeVersion(this.#node, shard);
-    // It has no partitions, and its nodes may not know the request.
-    if (reportedVersion(shards, shard) < GUARDS_VERSION) return false;
+    if (reportedVersion(shards, shard) < GUARDS_VERSION) {
+      const response = await callPassively(shards, shard);
+      // It has no partitions so far, and its nodes may not know the request.
+      if (reportedVersion(shards, shard) < GUARDS_VERSION) return response?.kind !== "moved";
+    }
     const time = { kind: "exact", timestamp: at } as const;
     for (let rest = range; ; ) {
       const request = { keys: [], ranges: [{ ...PAGE, range: rest }] };
       const read = { kind: "read", time, isFresh: false, request, epoch } as const;
-      const response = await shards.ask(shard, read).catch(() => undefined);
-      if (response?.kind !== "read") return false;
+      const response = await shards.ask(shard, read);
+      if (response.kind !== "read") return false;
       refusePartitions(response);
       const { covered, isCut } = response.ranges[0]!;
       if (!isCut) return true;

@@ -57,8 +57,7 @@ function orLayout<T>({ host }: ClusterState, name: string, metadata: Promise<T>)
 async function learnLayout(host: ClusterState["host"], shard: number, name: string): Promise<boolean> {
   const { known, shards } = host;
   if (shard === shards.placement.shardOf(name)) return false;
-  const version = await versionOfShard(host, shard, { wanted: GUARDS_VERSION, mayCall: true });
-  if ((version ?? 0) < GUARDS_VERSION) return false;
+  if ((await versionOfShard(host, shard, { wanted: GUARDS_VERSION })) < GUARDS_VERSION) return false;
   const range = prefixRange(`${PARTITION_PREFIX}${name}\u0000`);
   const first = {
     range,

@@ -98,12 +98,7 @@ export class CurrentSnapshot {
   /** Whether the shard tells earlier commits from concurrent ones. It switches to that version if it can. */
   async knowsHistory(shard: number): Promise<boolean> {
     const { host } = this.#tx;
-    const request = { wanted: EARLIER_COMMITS_VERSION, mayCall: true };
-    if ((await versionOfShard(host, shard, request)) === undefined) {
-      // That request is sent only once, whereas this one waits for a leader.
-      await this.#tx.request(shard, { kind: "identities", keys: [] });
-      await versionOfShard(host, shard, { ...request, isExact: true });
-    }
+    await versionOfShard(host, shard, { wanted: EARLIER_COMMITS_VERSION });
     return reportedFeatures(host.shards, shard).earlierCommits;
   }
 

@@ -111,14 +111,11 @@ async function makesSummaries(state: ClusterState, part: Part): Promise<boolean>
   // The snapshot is taken first, so that it contains no table that was declared after the response.
   if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
   const response = await callPassively(shards, part.shard);
+  // The read reports that the shard was removed.
+  if (response?.kind === "moved") return true;
   const version =
     response?.kind === "featureVersion"
       ? response.version
-      : await versionOfShard(state.host, part.shard, {
-          wanted: TABLES_VERSION,
-          mayCall: true,
-          isExact: true,
-        });
-  // If the shard was removed or cannot be reached, the read reports that.
-  return response?.kind === "moved" || version === undefined || featuresOf(version).tables;
+      : await versionOfShard(state.host, part.shard, { wanted: TABLES_VERSION, isExact: true });
+  return featuresOf(version).tables;
 }

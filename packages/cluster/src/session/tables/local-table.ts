@@ -39,7 +39,7 @@ import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
-import { reportedFeatures, versionOfShard } from "../reported-versions.ts";
+import { refreshVersion, reportedFeatures } from "../reported-versions.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
 import { ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
@@ -129,9 +129,8 @@ class LocalTable implements TableAccess {
     const { shards } = state.host;
     const shard = shards.placement.shardOf(name);
     this.#takesPartialRows = reportedFeatures(shards, shard).partialRecords;
-    // For later transactions, since the cluster may have been upgraded.
     if (!this.#takesPartialRows && !state.isReadOnly)
-      void versionOfShard(state.host, shard, { wanted: PARTIAL_RECORDS_VERSION, mayCall: true });
+      refreshVersion(state.host, shard, PARTIAL_RECORDS_VERSION);
   }
 
   /** The shard serves a read of all rows only if no prepared transaction can change any of them. */

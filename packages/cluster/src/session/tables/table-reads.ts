@@ -21,7 +21,6 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import { chunksOf, type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
-import { ClusterError } from "../../errors.ts";
 import { TABLES_VERSION } from "../../shard/feature-versions.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
@@ -339,11 +338,7 @@ export class TableReads {
    */
   async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
     this.#state.checkConfinement(key);
-    const version = await versionOfOwner(this.#state.host, key, { wanted, mayCall: true, isExact });
-    if (version !== undefined) return version >= wanted;
-    throw new ClusterError("KHONSU_UNAVAILABLE", `Cannot reach the shard of ${JSON.stringify(key)}`, {
-      retryable: true,
-    });
+    return (await versionOfOwner(this.#state.host, key, { wanted, isExact })) >= wanted;
   }
 }
 

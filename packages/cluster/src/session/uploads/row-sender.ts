@@ -89,12 +89,7 @@ export class RowSender {
 
   /** The question also raises the version of a shard that has never been used. */
   async #requirePartitions(key: string): Promise<void> {
-    const version = await versionOfOwner(this.#host, key, {
-      wanted: GUARDS_VERSION,
-      mayCall: true,
-      isExact: true,
-    });
-    // The upload reports a shard that cannot be reached.
-    if (version !== undefined && version < GUARDS_VERSION) throw needsUpgrade(this.#key);
+    const version = await versionOfOwner(this.#host, key, { wanted: GUARDS_VERSION, isExact: true });
+    if (version < GUARDS_VERSION) throw needsUpgrade(this.#key);
   }
 }

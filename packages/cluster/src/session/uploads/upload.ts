@@ -127,9 +127,7 @@ export async function uploadRows(
 /** The approximate memory of a batch without its buffers. */
 const BATCH_BYTES = 1024;
 
-/** UP-6. A shard that cannot be reached is assumed to support uploads, and the upload reports the outage. */
+/** UP-6. @throws ClusterError `KHONSU_UNAVAILABLE` */
 export async function takesUploads(host: UploadHost, key: string): Promise<boolean> {
-  const request = { wanted: UPLOADS_VERSION, mayCall: true, isExact: true };
-  const version = await versionOfOwner(host, key, request);
-  return version === undefined || featuresOf(version).uploads;
+  return featuresOf(await versionOfOwner(host, key, { wanted: UPLOADS_VERSION, isExact: true })).uploads;
 }

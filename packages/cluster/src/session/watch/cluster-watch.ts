@@ -87,7 +87,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   readonly started: Promise<void>;
 
   /**
-   * @param runtime the session's runtime. Without it the watch reports no row changes.
+   * @param runtime the session's runtime. Without it the watch may report no row changes.
    * @throws KhonsuError `KHONSU_INVALID_RANGE`; ClusterError `KHONSU_INVALID_OPTION`.
    */
   constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {

@@ -12,7 +12,7 @@ import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
 import { WATCHED_PARTITIONS_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
 import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
-import { featuresOf, type ShardFeatures } from "../shard-features.ts";
+import type { ShardFeatures } from "../shard-features.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 
@@ -82,25 +82,19 @@ export class ShardWatch {
       changes = await this.#call(watchedPartitions, undefined);
       if (changes !== undefined) this.#followedFrom = changes.upTo;
     }
-    // The shard may have been upgraded since, and the response would then lack the changes of partitions.
-    if (!watchedPartitions && (await this.#isUpgraded(tables))) return this.next();
+    if (!watchedPartitions && changes !== undefined) {
+      // The shard may have been upgraded since, and the response would then lack the changes of partitions.
+      // A request that may raise the version waits for every silent node, and would delay each response.
+      const current = await callPassively(this.#access, this.shard);
+      if (reportedFeatures(this.#access, this.shard).watchedPartitions) return this.next();
+      if (current?.kind === "moved") {
+        this.#access.placement.learn?.(current.layout);
+        return undefined;
+      }
+    }
     // Only a replica that is past the position has all markers from before it.
     if (watchedPartitions && changes !== undefined && changes.upTo > this.#after) this.#seeksMarkers = false;
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
-  }
-
-  /**
-   * A request that may raise the version waits for every silent node, and would delay each response.
-   *
-   * @param isPassive whether all nodes know the request that only reports it
-   */
-  async #isUpgraded(isPassive: boolean): Promise<boolean> {
-    const response = isPassive ? await callPassively(this.#access, this.shard) : undefined;
-    const features =
-      response?.kind === "featureVersion"
-        ? featuresOf(response.version)
-        : await featuresFor(this.#access, this.#runtime, this.shard, true);
-    return features.watchedPartitions;
   }
 
   get #after(): CommitTimestamp {
@@ -137,15 +131,19 @@ export class ShardWatch {
   }
 }
 
-/** Without a runtime, or a response, they are those of the first release. */
+/**
+ * Without a runtime, they are those that the shard has reported so far.
+ *
+ * @throws ClusterError `KHONSU_UNAVAILABLE`
+ */
 export async function featuresFor(
   shards: ShardAccess,
   runtime: Runtime | undefined,
   shard: number,
-  isExact = false,
 ): Promise<ShardFeatures> {
-  const request = { wanted: WATCHED_PARTITIONS_VERSION, mayCall: true, isExact };
-  return featuresOf((runtime && (await versionOfShard({ shards, runtime }, shard, request))) ?? 0);
+  if (runtime !== undefined)
+    await versionOfShard({ shards, runtime }, shard, { wanted: WATCHED_PARTITIONS_VERSION });
+  return reportedFeatures(shards, shard);
 }
 
 interface ChangesRequest {
