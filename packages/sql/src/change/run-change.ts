@@ -25,6 +25,7 @@ import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import type { TableValue } from "../tables/table-value.ts";
 import { needsKey } from "../text/check-statement.ts";
+import { withExactAssignments } from "./exact-assignments.ts";
 import { batchFromColumns, columnsAt, fittedFrom } from "./fitted.ts";
 import { GeneratedValues, newRows } from "./generated-values.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
@@ -193,6 +194,7 @@ async function runOn(
   starts: ReadonlyMap<number, number>,
 ): Promise<RecordBatch> {
   const { table } = target;
+  const checked = withExactAssignments(target);
   const others = plan.tables.filter((each) => each !== plan.target!.table);
   const inputs = planned(await openInputs(cache, snapshot, others, { isQuery: false }));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
@@ -205,7 +207,7 @@ async function runOn(
     inputs.release();
   };
   const { setup, definition, fill, text } = scratchFor(
-    target,
+    checked,
     lease,
     plan.parameters.names.map(String),
     starts,

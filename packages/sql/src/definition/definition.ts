@@ -47,10 +47,15 @@ export type ColumnDefault =
   | { readonly kind: "now" | "today" | "uuidv4" | "uuidv7" }
   | ({ readonly kind: "sequence"; readonly isIdentity?: boolean | undefined } & SequenceOptions);
 
-export interface ColumnDefinition {
-  readonly name: string;
+export interface ColumnType {
   /** As the engine spells it. */
   readonly type: string;
+  /** Whether it has fewer places than the statement asks for, so that it must not round. */
+  readonly isExact: boolean;
+}
+
+export interface ColumnDefinition extends ColumnType {
+  readonly name: string;
   readonly isRequired: boolean;
   readonly default: ColumnDefault | undefined;
 }
@@ -97,7 +102,7 @@ export type Action =
   | {
       readonly kind: "setType";
       readonly column: string;
-      readonly type: string;
+      readonly type: ColumnType;
       readonly using: string | undefined;
     };
 

@@ -8,10 +8,11 @@ import { unsupported } from "../text/check-statement.ts";
 import { listText } from "../text/dump-literals.ts";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { tokensOf } from "../text/tokens.ts";
+import { isExact } from "../values/exact-numeric.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
-import type { ColumnDefault, ColumnDefinition } from "./definition.ts";
+import type { ColumnDefault, ColumnDefinition, ColumnType } from "./definition.ts";
 import { dropKey, dropReferrers } from "./edit-constraints.ts";
-import { columnOf, evaluate, fieldsOf, isConstant } from "./evaluate.ts";
+import { castTo, columnOf, evaluate, fieldsOf, isConstant } from "./evaluate.ts";
 import { invalid } from "./find-table.ts";
 import { newSequence, sequenceValue } from "./sequences.ts";
 import type { EditedColumn, TableEdit } from "./table-edit.ts";
@@ -79,7 +80,7 @@ async function constantOf({ context }: TableEdit, expression: string, field: Fie
   const [first] = tokensOf(expression);
   const isArray = type.endsWith("]") && first?.kind === "string" && first.text.startsWith("{");
   const value = isArray ? quotedText(listText(first.text)) : expression;
-  return (await evaluate(context, `CAST((${value}) AS ${type})::VARCHAR`)) as string | null;
+  return (await evaluate(context, `${castTo(field, value)}::VARCHAR`)) as string | null;
 }
 
 function withConstant(field: Field, value: string | null): Field {
@@ -108,15 +109,16 @@ export function restart(column: EditedColumn, next: bigint): void {
 export async function setType(
   edit: TableEdit,
   column: EditedColumn,
-  type: string,
+  type: ColumnType,
   using: string | undefined,
 ): Promise<void> {
   const { context, key } = edit;
   const old = column.field;
-  const [typed] = await fieldsOf(context, [{ name: "value", type, isRequired: !old.nullable }]);
+  const [typed] = await fieldsOf(context, [{ name: "value", ...type, isRequired: !old.nullable }]);
   const field = typed!.clone({ name: old.name });
   // The length of VARCHAR is not kept, so a change of it changes nothing.
-  if (using === undefined && sqlTypeOf(old) === sqlTypeOf(field) && !DataType.isNull(old.type)) return;
+  const isSame = sqlTypeOf(old) === sqlTypeOf(field) && isExact(old) === isExact(field);
+  if (using === undefined && isSame && !DataType.isNull(old.type)) return;
   const own = quotedName(columnsOf(edit.schema)[edit.columns.indexOf(column)]!.name);
   column.data = await columnOf(context, using ?? own, field, { key, rows: await edit.rows() });
   const constant = old.metadata.get(SQL_DEFAULT);

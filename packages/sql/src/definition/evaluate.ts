@@ -2,6 +2,7 @@
 import { concatBatches } from "@khonsu/core";
 import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf } from "@khonsu/core/tables";
+import { exactExpression } from "../change/exact-assignments.ts";
 import { fittedFrom } from "../change/fitted.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { type Inputs, openInputs, valueOfRows } from "../query/inputs.ts";
@@ -13,6 +14,7 @@ import { MAIN, nameOf } from "../tables/names.ts";
 import { isName } from "../text/clauses.ts";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
+import { asExact, isExact } from "../values/exact-numeric.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 import type { ColumnDefinition } from "./definition.ts";
 
@@ -21,11 +23,20 @@ const NO_INPUTS: Inputs = { setup: "", release: () => {} };
 /** The fields for columns, without their defaults. Names are quoted: DuckDB reserves more than PostgreSQL. */
 export async function fieldsOf(
   context: ChangeContext,
-  columns: readonly Pick<ColumnDefinition, "name" | "type" | "isRequired">[],
+  columns: readonly Omit<ColumnDefinition, "default">[],
 ): Promise<readonly Field[]> {
   const definition = `CREATE TABLE definition (${columns.map(({ name, type }) => `${quotedName(name)} ${type}`).join(", ")})`;
   const { schema } = await resultOf(context, "FROM definition", { ...NO_INPUTS, definition });
-  return schema.fields.map((field, i) => field.clone({ nullable: !columns[i]!.isRequired }));
+  return schema.fields.map((field, i) => {
+    const { isExact, isRequired } = columns[i]!;
+    return (isExact ? asExact(field) : field).clone({ nullable: !isRequired });
+  });
+}
+
+/** An expression with the cast to the type of a column. */
+export function castTo(field: Field, expression: string): string {
+  const column = { name: field.name, type: sqlTypeOf(field) ?? "VARCHAR", isExact: isExact(field) };
+  return `CAST((${exactExpression(column, expression)}) AS ${column.type})`;
 }
 
 /** The value of an expression without columns. */
@@ -56,7 +67,7 @@ export async function columnOf(
           }))!,
           pathOf(planned),
         ];
-  const query = `SELECT CAST((${expression}) AS ${sqlTypeOf(field)}) FROM ${source}`;
+  const query = `SELECT ${castTo(field, expression)} FROM ${source}`;
   const result = await resultOf(context, query, inputs);
   if (result.numRows !== rows.numRows)
     throw new SqlError("KHONSU_SQL_INVALID", `${expression} does not give one value for each row`);
@@ -71,7 +82,7 @@ export async function isConstant(context: ChangeContext, expression: string): Pr
   if (tokens.some((token) => isWord(token, "select"))) return false;
   const isType = (at: number) => isWord(tokens[at - 1], "as") || isSymbol(tokens[at - 1], ":");
   const calls = names
-    .filter(([at, token]) => isSymbol(tokens[at + 1], "(") && !isType(at) && !isWord(token, "cast"))
+    .filter(([at, token]) => isSymbol(tokens[at + 1], "(") && !isType(at) && !isWord(token, "cast", "error"))
     .map(([, { text }]) => quotedText(text.toLowerCase()));
   if (calls.length === 0) return true;
   // Some overloads of a pure function count as less stable since they use the time zone, which is fixed here.

@@ -15,6 +15,10 @@ import { keyNameOf } from "../tables/rule-text.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { isSameName } from "../text/clauses.ts";
+import { numericCasts } from "../text/numeric-casts.ts";
+import { tokensOf } from "../text/tokens.ts";
+import { asExact, NUMERIC_TYPE } from "../values/exact-numeric.ts";
+import { sqlTypeOf } from "../values/sql-type.ts";
 import type { Work } from "../work.ts";
 import { alterTable, apply, renameColumn, renameTable } from "./alter-table.ts";
 import type { Action, CreateTable, Definition, Dropping, Path } from "./definition.ts";
@@ -115,12 +119,23 @@ async function rowsOfQuery(
   parameters: RecordBatch | undefined,
 ): Promise<RecordBatch> {
   const { engine, snapshot, signal } = context;
-  const plan = () => planStatement(engine, snapshot, query, signal);
-  const { result } = await openQuery(context, work, { snapshot, signal }, plan, () => parameters);
+  const plan = () => planStatement(engine, snapshot, query, signal, true);
+  const {
+    plan: { tables },
+    result,
+  } = await openQuery(context, work, { snapshot, signal }, plan, () => parameters);
   if (result === undefined) throw invalid("Syntax error: expected a query after AS");
   const batches: RecordBatch[] = [];
   for await (const batch of result) batches.push(batch);
-  return batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
+  const rows = batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
+  // The engine does not tell which of the columns with this type come from a NUMERIC without a precision.
+  const hasExact =
+    numericCasts(tokensOf(query), true).length > 0 ||
+    tables.some(({ columns }) => columns.some(({ isExact }) => isExact));
+  const fields = rows.schema.fields.map((field) =>
+    hasExact && sqlTypeOf(field)?.includes(NUMERIC_TYPE) ? asExact(field) : field,
+  );
+  return batchFromColumns(fields, rows.data.children, rows.numRows);
 }
 
 /** References among the dropped tables go with them, and those of other tables only with CASCADE. */

@@ -19,6 +19,8 @@ import { constraintsOf, readShape, visibleConstraints } from "../tables/table-sh
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
 import { checkSize, checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
 import { type Condition, conditionsOf } from "../text/conditions.ts";
+import { edited, positionBefore } from "../text/edits.ts";
+import { numericCasts } from "../text/numeric-casts.ts";
 import { inEngineSpelling } from "../text/postgres-spelling.ts";
 import { quotedName } from "../text/quote.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
@@ -62,20 +64,24 @@ type Found = Omit<PlannedTable, "needed" | "isRead">;
 /** Each attempt creates all tables found so far, so finding many of them one by one takes quadratic time. */
 const TABLES_BEFORE_GUESS = 16;
 
-/** @throws SqlError */
+/**
+ * @param isStored whether the result of a query becomes a table
+ * @throws SqlError
+ */
 export async function planStatement(
   engine: Engine,
   snapshot: Snapshot,
   text: string,
   signal?: AbortSignal,
+  isStored = false,
 ): Promise<Plan> {
   checkText(text);
   const tokens = tokensOf(text);
   if (isShowTables(tokens)) return planStatement(engine, snapshot, SHOW_TABLES, signal);
   if (tokens.some((_, i) => isInformationSchema(tokens, i)))
-    return planStatement(engine, snapshot, withOwnCatalog(text, tokens), signal);
+    return planStatement(engine, snapshot, withOwnCatalog(text, tokens), signal, isStored);
   const respelled = inEngineSpelling(text, tokens);
-  if (respelled !== undefined) return planStatement(engine, snapshot, respelled, signal);
+  if (respelled !== undefined) return planStatement(engine, snapshot, respelled, signal, isStored);
   checkSize(tokens);
   const definition = parseDefinition(text, tokens);
   if (definition !== undefined) {
@@ -98,6 +104,12 @@ export async function planStatement(
   }
   checkStatement(tokens);
   const target = changeTarget(text, tokens);
+  const casts = numericCasts(tokens, isStored || target !== undefined);
+  if (casts.length > 0)
+    return planStatement(engine, snapshot, edited(text, casts), signal).catch((error: unknown) => {
+      if (!(error instanceof SqlError) || error.position === undefined) throw error;
+      throw new SqlError(error.code, error.message, { position: positionBefore(casts, error.position) });
+    });
   const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
   const found: Found[] = [];
   for (;;) {
@@ -132,8 +144,9 @@ export async function planStatement(
             : withScans(table, scans, names),
       );
       const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
+      const needsNames = target?.kind === "upsert" || targetTable?.columns.some(({ isExact }) => isExact);
       const listed =
-        target?.namingQuery === undefined || target.kind !== "upsert"
+        target?.namingQuery === undefined || !needsNames
           ? target?.listed
           : (await planStatement(engine, snapshot, target.namingQuery, signal)).schema.names.map(String);
       const own = targetTable && { ...target!, listed, table: targetTable, isReadAgain };

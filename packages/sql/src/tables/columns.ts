@@ -3,6 +3,7 @@ import type { ColumnDefault } from "@khonsu/core";
 import { DataType, type Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { SQL_DEFAULT } from "@khonsu/core/tables";
 import { quotedName, quotedText } from "../text/quote.ts";
+import { isExact, scaleIn } from "../values/exact-numeric.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 import { visibleFields } from "./hidden-key.ts";
 
@@ -14,6 +15,8 @@ export interface Column {
   readonly isText: boolean;
   /** The stored unit of a time, a duration or a zoned timestamp, which its SQL type does not show. */
   readonly unit: TimeUnit | undefined;
+  /** Set for a NUMERIC without a precision, which refuses the values that others round. @internal */
+  readonly isExact?: boolean | undefined;
   readonly default?: string | undefined;
   /** A default in the table's definition, and the engine's expression for it. @internal */
   readonly rule?:
@@ -37,6 +40,7 @@ export function columnsOf(schema: Schema): readonly Column[] {
       isNullable: field.nullable,
       isText: type === undefined,
       unit: unitOf(field.type),
+      ...(isExact(field) && scaleIn(type ?? "") !== undefined && { isExact: true }),
     };
     const value = field.metadata.get(SQL_DEFAULT);
     return value === undefined || value.includes("\0") ? column : { ...column, default: value };

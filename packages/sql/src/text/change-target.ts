@@ -3,7 +3,7 @@
  * afterwards.
  */
 import { itemsOf, outermost, tableAt, withoutEnd } from "./clauses.ts";
-import { conflictIndex } from "./conflict-clause.ts";
+import { conflictClause, conflictIndex } from "./conflict-clause.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "./tokens.ts";
 
 export interface ChangeTarget {
@@ -55,7 +55,8 @@ export function changeTarget(text: string, tokens: readonly Token[]): ChangeTarg
     kind: isUpsert ? "upsert" : kind,
     parts,
     nameIndex: at,
-    assigned: assigns < 0 ? [] : assignedNames(tokens, afterSet(tokens, top, assigns)),
+    assigned:
+      assigns < 0 ? [] : assignmentsIn(own.slice(own.indexOf(top[assigns]!))).flatMap(({ names }) => names),
     text: isUpsert ? blanked(whole, tokens[start]!.start, tokens[start + 1]!.end) : whole,
     returning: clause && text.slice(clause.end, own.at(-1)!.end),
     resolves: kind === "insert" && (conflict >= 0 || (isResolved && !isUpsert)),
@@ -81,18 +82,27 @@ function listedColumns(
   verbIndex: number,
   nameIndex: number,
 ): Pick<ChangeTarget, "listed" | "namingQuery"> {
-  let at = tableAt(tokens, nameIndex).next;
+  const [at, source] = [tableAt(tokens, nameIndex).next, sourceIndex(tokens, nameIndex)];
   if (isWord(tokens[at], "by") && isWord(tokens[at + 1], "name")) {
+    const query = tokens.slice(source, conflictClause(tokens).index);
     // Parameters do not affect the names, but can keep the engine from reporting them.
     const spelled = (part: readonly Token[]) => withNullParameters(text, part);
-    return { namingQuery: `${spelled(tokens.slice(0, verbIndex))} FROM (${spelled(tokens.slice(at + 2))})` };
+    return { namingQuery: `${spelled(tokens.slice(0, verbIndex))} FROM (${spelled(query)})` };
   }
-  if (isWord(tokens[at], "by")) at += 2;
-  const isQuery = isSymbol(tokens[at + 1], "(") || isWord(tokens[at + 1], "select", "from", "with", "table");
-  if (!isSymbol(tokens[at], "(") || isQuery) return {};
-  const end = tokens.findIndex((token, i) => i > at && isSymbol(token, ")"));
-  const items = itemsOf(tokens.slice(at + 1, end));
+  if (!isSymbol(tokens[source - 1], ")")) return {};
+  const items = itemsOf(tokens.slice(at + (isWord(tokens[at], "by") ? 3 : 1), source - 1));
   return items.some((item) => item.length > 1) ? {} : { listed: items.flat().map((token) => token.text) };
+}
+
+/** The index at which the VALUES or the query of an INSERT begin. */
+export function sourceIndex(tokens: readonly Token[], nameIndex: number): number {
+  let at = tableAt(tokens, nameIndex).next;
+  if (isWord(tokens[at], "by")) at += 2;
+  const first = tokens[at + 1];
+  const isValues = isWord(first, "values") && isSymbol(tokens[at + 2], "(");
+  const isQuery = isValues || isSymbol(first, "(") || isWord(first, "select", "from", "with", "table");
+  if (!isSymbol(tokens[at], "(") || isQuery) return at;
+  return tokens.findIndex((token, i) => i > at && isSymbol(token, ")")) + 1;
 }
 
 function withNullParameters(text: string, tokens: readonly Token[]): string {
@@ -103,47 +113,37 @@ function withNullParameters(text: string, tokens: readonly Token[]): string {
   return parts.join("");
 }
 
-function afterSet(tokens: readonly Token[], top: readonly Token[], first: number): number {
-  const set = top.findIndex((token, i) => i > first && isWord(token, "set") && !isWord(top[i - 1], "as"));
-  return set < 0 ? tokens.length : tokens.indexOf(top[set]!) + 1;
-}
-
 function blanked(text: string, start: number, end: number): string {
   return text.slice(0, start) + " ".repeat(end - start) + text.slice(end);
 }
 
-const OPENING = ["(", "[", "{"];
-const CLOSING = [")", "]", "}"];
+export interface Assignment {
+  /** There are several for `SET (a, b) = (1, 2)`. */
+  readonly names: readonly string[];
+  readonly value: readonly Token[];
+}
 
-/**
- * The columns that UPDATE assigns: those before each `=` of its SET clause.
- * @param start the position after SET
- */
-function assignedNames(tokens: readonly Token[], start: number): readonly string[] {
-  const names: string[] = [];
-  let depth = 0;
-  let isName = true;
-  for (let at = start; at < tokens.length; at++) {
-    const token = tokens[at]!;
-    if (isName && !isSymbol(token, "(")) {
-      names.push(nameAt(tokens, at).parts.at(-1) ?? "");
-      isName = false;
-    } else if (isName) {
-      // SET (a, b) = (1, 2)
-      for (at++; at < tokens.length && !isSymbol(tokens[at], ")"); at++)
-        if (!isSymbol(tokens[at], ",")) names.push(tokens[at]!.text);
-      isName = false;
-    } else if (token.kind === "symbol" && OPENING.includes(token.text)) depth++;
-    else if (token.kind === "symbol" && CLOSING.includes(token.text)) depth--;
+/** The items of the first SET clause outside of brackets. */
+export function assignmentsIn(tokens: readonly Token[]): readonly Assignment[] {
+  const top = outermost(tokens);
+  const set = top.findIndex(
+    (token, i) => i > 0 && isWord(token, "set") && !isWord(top[i - 1], "as") && !isSymbol(top[i - 1], "."),
+  );
+  if (set < 0) return [];
+  const end = top.find((token, i) => {
     // After a dot, any word is a name.
-    else if (
-      depth > 0 ||
-      (isSymbol(tokens[at - 1], ".") && tokens[at - 2]?.kind !== "number" && token.kind === "word")
-    )
-      continue;
-    else if (isSymbol(token, ",")) isName = true;
-    else if (isWord(token, "where", "returning")) break;
-    else if (isWord(token, "from") && !isWord(tokens[at - 1], "distinct")) break;
-  }
-  return names;
+    const isName = (isSymbol(top[i - 1], ".") && top[i - 2]?.kind !== "number") || isSymbol(top[i + 1], "=");
+    const isFrom = isWord(token, "from") && !isWord(top[i - 1], "distinct");
+    return i > set && !isName && (isFrom || isWord(token, "where", "returning"));
+  });
+  const list = tokens.slice(tokens.indexOf(top[set]!) + 1, end && tokens.indexOf(end));
+  return itemsOf(list)
+    .filter((item) => item.length > 0)
+    .map((item) => {
+      const equals = item.findIndex((token) => isSymbol(token, "="));
+      const names = isSymbol(item[0], "(")
+        ? item.slice(1, equals - 1).flatMap((token) => (isSymbol(token, ",") ? [] : [token.text]))
+        : [nameAt(item, 0).parts.at(-1) ?? ""];
+      return { names, value: item.slice(equals + 1) };
+    });
 }

@@ -13,11 +13,30 @@ export interface Edit {
 export function edited(text: string, edits: readonly Edit[], start = 0, end: number = text.length): string {
   const own = edits.filter((edit) => edit.start >= start && edit.end <= end);
   let [result, from] = ["", start];
-  for (const edit of own.sort((a, b) => a.start - b.start)) {
+  for (const edit of own.sort((a, b) => a.start - b.start || a.end - b.end)) {
     result += text.slice(from, edit.start) + edit.text;
     from = edit.end;
   }
   return result + text.slice(from, end);
+}
+
+/** Puts texts before and after some tokens, which may have edits of their own. */
+export function around(tokens: readonly Token[], before: string, after: string): readonly Edit[] {
+  const [{ start }, { end }] = [tokens[0]!, tokens.at(-1)!];
+  return [
+    { start, end: start, text: before },
+    { start: end, end, text: after },
+  ];
+}
+
+/** The position in the original text for one in the edited text. */
+export function positionBefore(edits: readonly Edit[], position: number): number {
+  let growth = 0;
+  for (const { start, end, text } of edits.toSorted((a, b) => a.start - b.start || a.end - b.end)) {
+    if (position < start + growth + text.length) return Math.min(position - growth, start);
+    growth += text.length - (end - start);
+  }
+  return position - growth;
 }
 
 /** Makes a change write another table, which it still knows by the name of its target. */

@@ -26,7 +26,8 @@ const NANOS = {
   [TimeUnit.NANOSECOND]: 1n,
 };
 
-const DECIMAL_DIGITS_MAX = 38;
+/** The largest precision of the engine's decimal numbers. */
+export const DECIMAL_DIGITS_MAX = 38;
 /** Those of the widest integer type. */
 const INTEGER_DIGITS = 20;
 /** The engine converts a decimal number with at most this many digits to the nearest double. */

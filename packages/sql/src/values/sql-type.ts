@@ -17,7 +17,7 @@ import {
 } from "@khonsu/core/apache-arrow";
 import { holdsUuidBytes, LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
 import { quotedName } from "../text/quote.ts";
-import { valueTypeOf } from "./scalar.ts";
+import { DECIMAL_DIGITS_MAX, valueTypeOf } from "./scalar.ts";
 
 export type LogicalTypeName = "UUID" | "JSON" | "HUGEINT";
 
@@ -27,9 +27,6 @@ const TIMESTAMPS = {
   [TimeUnit.MICROSECOND]: "",
   [TimeUnit.NANOSECOND]: "_NS",
 };
-
-/** The largest precision of the engine's decimal numbers. */
-const DECIMAL_DIGITS_MAX = 38;
 
 /** Metadata can come from any client, so it counts only where it matches the Arrow type. */
 export function logicalTypeOf(field: Field): LogicalTypeName | undefined {

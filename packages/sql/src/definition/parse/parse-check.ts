@@ -129,7 +129,7 @@ class CheckParser extends TokenReader {
     const isValue =
       tokens[0]?.kind === "word" && /^(null|true|false|current_\w+|localtime\w*)$/i.test(parts[0]!);
     if (isName(tokens[0]) && next === tokens.length && !isValue) return { column: parts.at(-1)!, casts };
-    // The engine would round a number that is cast to NUMERIC to three places.
+    // In PostgreSQL a cast to NUMERIC changes no number.
     const isNumeric = casts.length > 0 && casts.every((type) => /^numeric$/i.test(type));
     if (isNumeric && tokens[0]?.kind === "string" && /^-?[\d.]+$/.test(tokens[0].text))
       return { constant: tokens[0].text };

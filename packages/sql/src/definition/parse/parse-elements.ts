@@ -6,7 +6,7 @@ import type { ColumnDefault, Constraint, Elements, ForeignKey } from "../definit
 import { parseCheck } from "./parse-check.ts";
 import { parseDefault } from "./parse-default.ts";
 import { parseSequenceOptions } from "./parse-sequence.ts";
-import { engineType, SERIALS } from "./postgres-types.ts";
+import { columnType, SERIALS } from "./postgres-types.ts";
 import type { TokenReader } from "./token-reader.ts";
 
 const TABLE_CONSTRAINTS = ["constraint", "primary key", "unique", "check", "foreign key", "exclude using"];
@@ -59,8 +59,8 @@ function parseColumn(reader: TokenReader): Elements {
       fallback = identity ?? parseDefaultValue(reader);
     }
   }
-  const type = engineType(reader.text, typeTokens);
-  return { columns: [{ name, type, isRequired, default: fallback }], constraints };
+  const type = columnType(reader.text, typeTokens);
+  return { columns: [{ name, ...type, isRequired, default: fallback }], constraints };
 }
 
 function refuseOtherClauses(reader: TokenReader): void {

@@ -1,7 +1,11 @@
 /** Spells those of PostgreSQL's types that the engine lacks as the closest type that it has. */
 import { type Edit, edited } from "../../text/edits.ts";
+import { isPlainNumeric, numericCasts } from "../../text/numeric-casts.ts";
 import { isAfterCast } from "../../text/postgres-spelling.ts";
 import { isSymbol, isWord, type Token } from "../../text/tokens.ts";
+import { NUMERIC_TYPE } from "../../values/exact-numeric.ts";
+import { DECIMAL_DIGITS_MAX } from "../../values/scalar.ts";
+import type { ColumnType } from "../definition.ts";
 
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ["jsonb", "JSON"],
@@ -20,7 +24,6 @@ export const SERIALS: ReadonlyMap<string, string> = new Map([
   ["serial8", "BIGINT"],
 ]);
 
-const DIGITS_MAX = 38;
 /** Prisma writes DECIMAL(65, 30) for any decimal. This scale leaves 20 digits before the point. */
 const WIDE_SCALE_MAX = 18;
 
@@ -29,10 +32,23 @@ export function engineType(text: string, tokens: readonly Token[]): string {
   return serial ?? edited(text, editsAt(tokens, 0), tokens[0]!.start, tokens.at(-1)!.end);
 }
 
+export function columnType(text: string, tokens: readonly Token[]): ColumnType {
+  const plain = tokens.filter((_, i) => isPlainNumeric(tokens, i));
+  if (plain.length === 0) return { type: engineType(text, tokens), isExact: losesScale(tokens) };
+  const edits = plain.map((token) => ({ ...token, text: NUMERIC_TYPE }));
+  return { type: edited(text, edits, tokens[0]!.start, tokens.at(-1)!.end), isExact: true };
+}
+
+/** Whether the type is a decimal that gets a smaller scale than it asks for. */
+function losesScale([name, , precision, , scale]: readonly Token[]): boolean {
+  const isWide = isWord(name, "decimal", "numeric") && Number(precision?.text) > DECIMAL_DIGITS_MAX;
+  return isWide && Number(scale?.text) > WIDE_SCALE_MAX;
+}
+
 /** An expression with the types of its `::` casts in the engine's spelling. */
 export function engineExpression(text: string, tokens: readonly Token[]): string {
   const edits = tokens.flatMap((_, i) => (isAfterCast(tokens, i) ? editsAt(tokens, i) : []));
-  return edited(text, edits, tokens[0]!.start, tokens.at(-1)!.end);
+  return edited(text, [...edits, ...numericCasts(tokens, true)], tokens[0]!.start, tokens.at(-1)!.end);
 }
 
 function editsAt(tokens: readonly Token[], at: number): readonly Edit[] {
@@ -46,8 +62,8 @@ function editsAt(tokens: readonly Token[], at: number): readonly Edit[] {
   const isFixed =
     isWord(name, "timestamptz", "time", "interval") || (isWord(name, "timestamp") && isWord(scale, "with"));
   if (isFixed && isSymbol(after, ")")) return [{ start: open!.start, end: after.end, text: " " }];
-  if (!isWord(name, "decimal", "numeric") || Number(precision.text) <= DIGITS_MAX) return [];
-  const narrower = { start: precision.start, end: precision.end, text: String(DIGITS_MAX) };
-  if (!isSymbol(after, ",") || !(Number(scale?.text) > WIDE_SCALE_MAX)) return [narrower];
+  if (!isWord(name, "decimal", "numeric") || Number(precision.text) <= DECIMAL_DIGITS_MAX) return [];
+  const narrower = { start: precision.start, end: precision.end, text: String(DECIMAL_DIGITS_MAX) };
+  if (!losesScale(tokens.slice(at, at + 5))) return [narrower];
   return [narrower, { start: scale!.start, end: scale!.end, text: String(WIDE_SCALE_MAX) }];
 }

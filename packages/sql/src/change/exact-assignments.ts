@@ -1,0 +1,91 @@
+/** Keeps a change from rounding the values that it assigns to a NUMERIC without a precision (SQ-23). */
+import type { PlannedTarget } from "../query/planned-table.ts";
+import { SqlError } from "../sql-error.ts";
+import type { Column } from "../tables/columns.ts";
+import { assignmentsIn, engineTokens, sourceIndex } from "../text/change-target.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { isSameName, itemsOf, outermost } from "../text/clauses.ts";
+import { conflictClause } from "../text/conflict-clause.ts";
+import { around, type Edit, edited } from "../text/edits.ts";
+import { divides, literalIn } from "../text/numeric-casts.ts";
+import { quotedName, quotedText } from "../text/quote.ts";
+import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
+import { digitsOf, placesCheck, scaleIn, tooManyPlaces } from "../values/exact-numeric.ts";
+
+type Checked = Pick<Column, "name" | "type" | "isExact">;
+
+/** @throws SqlError `KHONSU_SQL_INVALID` for a literal that does not fit */
+export function withExactAssignments(target: PlannedTarget): PlannedTarget {
+  const { kind, form, table } = target;
+  if (kind === "delete" || kind === "truncate" || !table.columns.some(({ isExact }) => isExact))
+    return target;
+  const columnNamed = (name: string) => table.columns.find((column) => isSameName(column.name, name));
+  const ofAssignments = (tokens: readonly Token[]) =>
+    assignmentsIn(tokens).flatMap(({ names, value }) => assignmentEdits(names.map(columnNamed), value));
+  if (kind === "update") {
+    const checked = (text: string) => edited(text, ofAssignments(tokensOf(text)));
+    return { ...target, text: checked(target.text), form: form && { ...form, text: checked(form.text) } };
+  }
+  const { tokens, nameIndex } = engineTokens(target);
+  const { index } = conflictClause(tokens);
+  const columns = target.listed?.map((name) => columnNamed(name)!) ?? table.columns;
+  const edits = [
+    ...sourceEdits(columns, tokens.slice(sourceIndex(tokens, nameIndex), index)),
+    ...ofAssignments(tokens.slice(index)),
+  ];
+  return { ...target, text: edited(target.text, edits) };
+}
+
+/** An expression that fails if its cast to the type of the column would round it. */
+export function exactExpression(column: Checked, expression: string): string {
+  return edited(expression, valueEdits(column, tokensOf(expression)));
+}
+
+function valueEdits(column: Checked | undefined, value: readonly Token[]): readonly Edit[] {
+  if (!column?.isExact || (value.length === 1 && isWord(value[0], "default", "null"))) return [];
+  const literal = literalIn(value);
+  const digits = literal === undefined ? undefined : digitsOf(literal);
+  if (digits === undefined) return around(value, ...checkOf(column, value));
+  // A dump has too many literals for a check in the engine.
+  const scale = scaleIn(column.type)!;
+  const [start, end] = [value[0]!.start, value.at(-1)!.end];
+  if (digits.places <= scale) return [{ start, end, text: ` ${quotedText(literal!)} ` }];
+  throw new SqlError("KHONSU_SQL_INVALID", literal!.slice(0, 60) + tooManyPlaces(scale, ownerOf(column)));
+}
+
+function checkOf(column: Checked, value: readonly Token[]): readonly [string, string] {
+  return placesCheck({ scale: scaleIn(column.type)!, owner: ownerOf(column), roundsFloats: divides(value) });
+}
+
+function ownerOf({ name }: Checked): string {
+  return `the column ${JSON.stringify(name)}`;
+}
+
+function assignmentEdits(columns: readonly (Column | undefined)[], value: readonly Token[]): readonly Edit[] {
+  if (!columns.some((column) => column?.isExact)) return [];
+  const row = inParentheses(isWord(value[0], "row") ? value.slice(1) : value);
+  const items = row === undefined || isWord(row[0], "select", "from", "with") ? [value] : itemsOf(row);
+  if (items.length === columns.length) return items.flatMap((item, i) => valueEdits(columns[i], item));
+  throw unsupported("One value for several columns, of which one is NUMERIC,", "Assign each column alone.");
+}
+
+/** @param source the VALUES or the query of an INSERT */
+function sourceEdits(columns: readonly Column[], source: readonly Token[]): readonly Edit[] {
+  if (isWord(source[0], "default") || !columns.some(({ isExact }) => isExact)) return [];
+  const inner = inParentheses(source);
+  if (inner !== undefined) return sourceEdits(columns, inner);
+  const rows = isWord(source[0], "values") ? itemsOf(source.slice(1)).filter((row) => row.length > 0) : [];
+  const lists = rows.flatMap((row) => [inParentheses(row)]).filter((list) => list !== undefined);
+  if (lists.length > 0 && lists.length === rows.length)
+    return lists.flatMap((list) => itemsOf(list).flatMap((item, i) => valueEdits(columns[i], item)));
+  const names = columns.map(({ name }) => quotedName(name));
+  const values = columns.map((column, i) =>
+    column.isExact ? `${checkOf(column, source).join(names[i])} AS ${names[i]}` : names[i],
+  );
+  return around(source, ` SELECT ${values.join(", ")} FROM (`, `) AS "khonsu:source"(${names.join(", ")}) `);
+}
+
+/** The tokens within a pair of parentheses that encloses all others. */
+function inParentheses(tokens: readonly Token[]): readonly Token[] | undefined {
+  return isSymbol(tokens[0], "(") && outermost(tokens).length === 2 ? tokens.slice(1, -1) : undefined;
+}
