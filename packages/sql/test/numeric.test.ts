@@ -80,7 +80,9 @@ test("defaults and converted columns are checked", async () => {
     "alter table t add a numeric default '0.000058'::numeric, add b numeric default (1 + 0.00001)::numeric",
   );
   await ask("alter table t add c numeric[] default '{0.000058}'::numeric[]");
-  expect(await ask("select concat_ws(' ', a, b, c::text) from t")).toBe("0.0000580000 1.0000100000 [0.0000580000]");
+  expect(await ask("select concat_ws(' ', a, b, c::text) from t")).toBe(
+    "0.0000580000 1.0000100000 [0.0000580000]",
+  );
   await ask("insert into t (id, other) values (2, '0.12345678901')");
   await expect(ask("alter table t alter other type numeric")).rejects.toMatchObject(TOO_FINE);
   await expect(ask("create table v as select other::numeric from t")).rejects.toMatchObject(TOO_FINE);

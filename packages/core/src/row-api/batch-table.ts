@@ -251,6 +251,15 @@ export class BatchTable {
     return this.#tx.withRules((rules) => rules.rewrite(this.#name, toRecordBatch(rows), key));
   }
 
+  /**
+   * Removes all rows of the table and of some others. Nothing cascades.
+   *
+   * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if a further table has a reference to one of them
+   */
+  truncate(others: readonly string[]): MaybePromise<void> {
+    return this.#tx.withRules((rules) => rules.truncate([this.#name, ...others]));
+  }
+
   /** Moves the table to an absent key, and updates the rules that name it. */
   rename(to: string): MaybePromise<void> {
     return this.#tx.withRules((rules) => rules.rename(this.#name, to));

@@ -71,6 +71,8 @@ export interface RuleKeeper {
   guard(key: string): void;
   alter(name: string, options: AlterOptions): MaybePromise<void>;
   rewrite(name: string, rows: RecordBatch, key: readonly string[]): MaybePromise<void>;
+  /** @param names at least one */
+  truncate(names: readonly string[]): MaybePromise<void>;
   rename(from: string, to: string): MaybePromise<void>;
   /** Verifies the references that the writes so far have left open. */
   verify(skipsDeferred: boolean): MaybePromise<void>;

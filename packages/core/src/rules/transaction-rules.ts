@@ -32,6 +32,7 @@ import {
   replaceTable,
   restoreTable,
   rewriteTable,
+  truncateTables,
   verifyRestored,
 } from "./whole-tables.ts";
 
@@ -156,6 +157,10 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
 
   rewrite(name: string, rows: RecordBatch, key: readonly string[]): MaybePromise<void> {
     return this.#atomically(name, rewriteTable(this.store, name, rows, key));
+  }
+
+  truncate(names: readonly string[]): MaybePromise<void> {
+    return this.#atomically(names[0]!, truncateTables(this.store, names));
   }
 
   rename(from: string, to: string): MaybePromise<void> {

@@ -1,6 +1,8 @@
-/** Drops, replaces, restores and renames tables that have rules or get them (TB-26, TB-27). */
+/** Drops, empties, replaces, restores and renames tables that have rules or get them (TB-26, TB-27). */
 import type { RecordBatch } from "apache-arrow";
+import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
+import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { isPartitionKey, tableOfKey } from "../partition-key.ts";
 import { NO_RULES, rulesIfAny, type TableRules } from "../row-codec/rules.ts";
@@ -22,14 +24,37 @@ export function* dropTable(store: RuleStore, name: string, options: WriteOptions
   yield* linkParents(store, name, table?.rules ?? NO_RULES, NO_RULES);
 }
 
-function* refuseReferred(store: RuleStore, table: RuledTable | undefined): Flow<void> {
+/** Removes all rows of some tables, to which no other table may refer. Nothing cascades. */
+export function* truncateTables(store: RuleStore, names: readonly string[]): Flow<void> {
+  for (const name of names) {
+    const table = yield* tableIn(store, name);
+    yield* refuseReferred(store, table, "truncate", names);
+    if (table?.isStrict) yield* wait(store.guardRange(name, ALL_ROWS));
+    const schema = (yield* wait(store.metadata(name)))?.schema;
+    const none = schema && emptyBatchOf(declaredSchema(schema));
+    if (none !== undefined) yield* wait(store.put(name, none, optionsFor(table, undefined)));
+  }
+}
+
+const REMEDIES = {
+  drop: "Drop that rule or its table first",
+  truncate: "Name that table too, or add CASCADE",
+};
+
+/** @param others the tables that lose their rows together with this one */
+function* refuseReferred(
+  store: RuleStore,
+  table: RuledTable | undefined,
+  verb: keyof typeof REMEDIES = "drop",
+  others: readonly string[] = [],
+): Flow<void> {
   for (const { child, bound } of table === undefined ? [] : yield* referencesTo(store, table)) {
-    if (child.name === table!.name) continue;
+    if (child.name === table!.name || others.includes(child.name)) continue;
     const rule = bound.reference.name;
     const why = `the reference ${JSON.stringify(rule)} of ${JSON.stringify(child.name)} needs it`;
     const error = new KhonsuError(
       "KHONSU_CONSTRAINT_VIOLATED",
-      `Cannot drop the table ${JSON.stringify(table!.name)}: ${why}. Drop that rule or its table first`,
+      `Cannot ${verb} the table ${JSON.stringify(table!.name)}: ${why}. ${REMEDIES[verb]}`,
     );
     throw Object.assign(error, { table: child.name, rule });
   }

@@ -148,6 +148,7 @@ export type Definition =
   | ({ readonly kind: "renameColumn"; readonly column: string; readonly to: string } & OnTable)
   | ({ readonly kind: "renameTable"; readonly to: string } & OnTable)
   | ({ readonly kind: "drop"; readonly tables: readonly Path[] } & Dropping)
+  | { readonly kind: "truncate"; readonly tables: readonly Path[]; readonly cascades: boolean }
   | ({ readonly kind: "dropIndex"; readonly name: Path } & Dropping)
   | { readonly kind: "renameIndex"; readonly name: Path; readonly to: string; readonly ifExists: boolean }
   | { readonly kind: "dropSchema"; readonly name: string }

@@ -26,11 +26,12 @@ import { dropReferrers } from "./edit-constraints.ts";
 import { type FoundTable, findTable, invalid, keyFor, present } from "./find-table.ts";
 import { runSequenceStatement } from "./run-sequence.ts";
 import { TableEdit } from "./table-edit.ts";
+import { truncate } from "./truncate.ts";
 import { writeEdit } from "./write-edit.ts";
 
 type Query = (text: string) => Promise<RecordBatch>;
 
-/** @returns the number of rows that the statement has stored */
+/** @returns the number of rows that the statement has stored or removed */
 export async function runDefinition(
   context: ChangeContext,
   work: Work,
@@ -39,13 +40,14 @@ export async function runDefinition(
 ): Promise<number> {
   const query: Query = (text) => rowsOfQuery(context, work, text, parameters);
   if (definition.kind === "create") return createTable(context, definition, query);
+  if (definition.kind === "truncate") return truncate(context, definition.tables, definition.cascades);
   await runOther(context, definition, query);
   return 0;
 }
 
 async function runOther(
   context: ChangeContext,
-  definition: Exclude<Definition, CreateTable>,
+  definition: Exclude<Definition, { kind: "create" | "truncate" }>,
   query: Query,
 ): Promise<void> {
   const { snapshot } = context;

@@ -68,6 +68,13 @@ export function checkStatement(tokens: readonly Token[]): void {
       "Use DEFAULT, with RETURNING.",
       drawing.start,
     );
+  const overriding = tokens.find(
+    (token, i) =>
+      isWord(token, "overriding") && isWord(tokens[i + 1], "user") && isWord(tokens[i + 2], "value"),
+  );
+  // The engine would store the values that the clause asks it to ignore.
+  if (overriding !== undefined)
+    throw unsupported("OVERRIDING USER VALUE", "Leave the generated column out.", overriding.start);
   const first = tokens[explainedIndex(tokens)];
   const word = first?.kind === "word" ? first.text.toLowerCase() : "";
   const alternative = REFUSED.get(word);

@@ -12,6 +12,7 @@ import { parseAlterTable, parseDropping, parseOwnTable } from "./parse-alter.ts"
 import { parseColumnList, parseDistinctNulls, parseElement } from "./parse-elements.ts";
 import { ALL_AT_ONCE, parsePartition } from "./parse-partition.ts";
 import { parseSequenceStatement } from "./parse-sequence.ts";
+import { hasTruncateOptions, parseTruncate } from "./parse-truncate.ts";
 import { TokenReader } from "./token-reader.ts";
 
 const VIEW = "Use WITH, or CREATE TABLE … AS SELECT.";
@@ -41,7 +42,7 @@ export function parseDefinition(text: string, tokens: readonly Token[]): Definit
     "select setval (",
     "select pg_catalog . setval (",
   ];
-  if (!isIgnored && !reader.sees(...starts)) return undefined;
+  if (!isIgnored && !reader.sees(...starts) && !hasTruncateOptions(reader)) return undefined;
   reader.at = reader.tokens.findIndex((token) => isSymbol(token, ";"));
   if (reader.at >= 0) throw reader.expected("one statement");
   reader.at = 0;
@@ -82,6 +83,7 @@ function parseStatement(reader: TokenReader): Definition {
       throw reader.refused("ALTER INDEX without RENAME TO", "Drop and create it.");
     return { kind: "renameIndex", name, ifExists, to: reader.name() };
   }
+  if (reader.take("truncate")) return parseTruncate(reader);
   if (reader.take("drop table")) {
     const { name, ...options } = parseDropping(reader, () => reader.list(() => reader.path()));
     return { kind: "drop", tables: name, ...options };

@@ -97,7 +97,7 @@ export function parseIdentity(reader: TokenReader): ColumnDefault | undefined {
   if (!reader.take("(")) return { kind: "sequence" };
   const options = parseSequenceOptions(reader);
   reader.expect(")");
-  return { kind: "sequence", isIdentity: true, ...options };
+  return { kind: "sequence", isIdentity: true, ...options, start: options.restart ?? options.start };
 }
 
 /** @param column the column that the constraint is written on; undefined for one of the table */
@@ -137,9 +137,12 @@ function parseReference(reader: TokenReader, name: string | undefined, on: reado
   };
   let onDelete: ForeignKey["onDelete"] = "restrict";
   let onUpdate: ForeignKey["onUpdate"] = "restrict";
+  const events = new Set(["on delete", "on update"]);
+  // A second action for the same event is a syntax error.
+  const takeOnce = (event: string) => events.has(event) && reader.take(event) && events.delete(event);
   for (;;) {
-    if (reader.take("on delete")) onDelete = reader.take("set null") ? "set null" : action();
-    else if (reader.take("on update")) onUpdate = action();
+    if (takeOnce("on delete")) onDelete = reader.take("set null") ? "set null" : action();
+    else if (takeOnce("on update")) onUpdate = action();
     else
       return {
         kind: "reference",
