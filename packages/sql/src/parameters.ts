@@ -17,6 +17,7 @@ import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import { SqlError } from "./sql-error.ts";
 import type { Constant } from "./text/constants.ts";
+import { digitsOf, isWideNumeric, NUMERIC_SCALE } from "./values/exact-numeric.ts";
 import { isBytes, isText, type Scalar } from "./values/scalar.ts";
 import { scalarAt } from "./values/scalar-column.ts";
 import { logicalTypeOf } from "./values/sql-type.ts";
@@ -116,10 +117,20 @@ function isConvertible(value: Parameter, field: Field): boolean {
   return !isText(field.type) || logical === "JSON" || typeof value === "string" || isDate(value);
 }
 
-/** Whether the engine's cast can change the value. It parses text for other types, or refuses it. */
+/**
+ * Whether the engine's cast would round the value. Text is read as a literal is, except that PostgreSQL takes
+ * no fraction for an integer.
+ */
 function canRound(type: DataType, value: Parameter): boolean {
-  const isParsed = DataType.isInterval(type) || DataType.isBool(type) || type.children?.length > 0;
-  return typeof value !== "string" || !isParsed;
+  if (typeof value === "string") {
+    const decimals = digitsOf(value)?.decimals ?? 0;
+    if (DataType.isInt(type)) return decimals > 0;
+    // Within COALESCE the engine would cast the text before its digits are checked (SQ-23).
+    return isWideNumeric(type) && decimals > NUMERIC_SCALE;
+  }
+  const [items, item] = [itemsOf(value), type.children?.[0]?.type];
+  if (items === undefined || item === undefined) return true;
+  return items.some((each) => each !== null && canRound(item, each));
 }
 
 function hasBytes(value: Parameter): boolean {

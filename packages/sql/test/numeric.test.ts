@@ -28,6 +28,8 @@ const STORING = [
   "insert into t (id) values (1), (5) on conflict (id) do update set n = #, other = 'x' where t.id = 1",
   "update t set n = # where id = 1",
   "update t set other = 'x', n = n * # * 0.01",
+  "update t set n = coalesce(#, n)",
+  "update t set n = case when id = 1 then '#' else n end",
   "update t set (other, n) = ('x', #)",
   "update t set n = (select max(#) from t)",
   "update t set n = s.v from (values (#)) s(v) where true",
@@ -41,13 +43,20 @@ test.each(STORING)("%s stores the value or fails", async (text) => {
   expect(await ask("select count(*) from t where n = 0.000058")).toBe("1");
 });
 
-test.each(["?", "?::numeric", "(select ?)"])("a parameter is checked as %s", async (value) => {
-  const text = `update t set n = ${value} where id = 1`;
-  for (const each of ["0.00005800001", 1e-12])
-    await expect(ask(text, [each])).rejects.toMatchObject(TOO_FINE);
-  await expect(run(text, rows("v: float64", { v: 1e-12 }))).rejects.toMatchObject(TOO_FINE);
-  await ask(text, [0.000058]);
-  expect(await ask("select n::text from t")).toBe("0.0000580000");
+test.each(["?", "?::numeric", "(select ?)", "coalesce(?::numeric, n)"])(
+  "a parameter is checked as %s",
+  async (value) => {
+    const text = `update t set n = ${value} where id = 1`;
+    for (const each of ["0.00005800001", 1e-12])
+      await expect(ask(text, [each])).rejects.toMatchObject(TOO_FINE);
+    await expect(run(text, rows("v: float64", { v: 1e-12 }))).rejects.toMatchObject(TOO_FINE);
+    await ask(text, [0.000058]);
+    expect(await ask("select n::text from t")).toBe("0.0000580000");
+  },
+);
+
+test("text is checked before the engine casts it to the type of another value", async () => {
+  await expect(ask("update t set n = coalesce(?, n)", ["1e-11"])).rejects.toMatchObject(TOO_FINE);
 });
 
 test("all digits of a large number are kept", async () => {

@@ -57,3 +57,54 @@ test("a value that its column would round is refused where it is stored, but not
   ];
   for (const text of compared) expect(await first(`${text} returning n`, 2.5), text).toBe(2);
 });
+
+test.each([
+  ["timestamp", "2026-03-04T05:06:07.089Z", "2026-03-04 05:06:07.089"],
+  ["timestamp", "2026-03-04T05:06:07-02:30", "2026-03-04 05:06:07"],
+  ["timestamp", "2026-03-04T05:06:07.123456189Z", "2026-03-04 05:06:07.123456"],
+  ["timestamp", "infinity", "infinity"],
+  ["timestamp(3)", "2026-03-04 05:06:07.089+02", "2026-03-04 05:06:07.089"],
+  ["timestamp(0)", "2026-03-04T05:06:07.689Z", "2026-03-04 05:06:08"],
+  ["timestamptz", "2026-03-04T05:06:07-00:30", "2026-03-04 05:36:07+00"],
+  ["timestamptz", "2026-03-04 05:06:07 Europe/Berlin", "2026-03-04 04:06:07+00"],
+  ["date", "2026-03-04T00:00:00.000Z", "2026-03-04"],
+  ["date", "2026-03-04T23:06:07-02:00", "2026-03-04"],
+  ["time", "05:06:07.089+02:00", "05:06:07.089"],
+  ["interval", "1 day 02:00:00", "1 day 02:00:00"],
+  ["uuid", "{A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11}", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"],
+  ["numeric(5, 2)", "1.235", "1.24"],
+  ["numeric", " +01.5 ", "1.5000000000"],
+  ["boolean", "TRUE", "true"],
+  ["int", "+007", "7"],
+  ["real", "0.123456789", "0.12345679"],
+  ["double", "0.1234567890123456789", "0.12345678901234568"],
+])("text for a %s is read as a literal is: %s", async (type, text, stored) => {
+  const literal = `'${text}'`;
+  const key = type === "interval" ? "" : "primary key";
+  for (const [value, values] of [
+    [literal, []],
+    ["$1", [text]],
+  ] as const) {
+    await run(`create or replace table texts (v ${type} ${key}, w ${type}, x ${type}[])`);
+    await session.execute(`insert into texts (v) values (${value})`, values);
+    await session.execute(`update texts set w = ${value} where v = ${value}`, values);
+    await session.execute(`update texts set x = [w] where w = ${value} or false`, values);
+    expect(await first("select concat_ws('|', v, w, x[1]) from texts")).toBe(
+      [stored, stored, stored].join("|"),
+    );
+    await run("delete from texts");
+    await session.execute(`insert into texts (v, x) values (${value}, list_value()) returning 1`, values);
+    await session.execute("update texts set x = ?", [[text, null]]);
+    expect(await first("select concat_ws('|', v, x[1]) from texts")).toBe([stored, stored].join("|"));
+  }
+});
+
+test("text with a fraction is no integer", async () => {
+  await run("create or replace table texts (n int, ns int[])");
+  await expect(session.execute("insert into texts (n) values (?)", ["2.5"])).rejects.toThrow(
+    "not an integer",
+  );
+  await expect(session.execute("insert into texts (ns) values (?)", [["2.5"]])).rejects.toThrow(
+    "not an integer",
+  );
+});

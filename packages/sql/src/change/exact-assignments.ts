@@ -10,7 +10,9 @@ import { around, type Edit, edited } from "../text/edits.ts";
 import { divides, literalIn } from "../text/numeric-casts.ts";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
-import { digitsOf, placesCheck, scaleIn, tooManyPlaces } from "../values/exact-numeric.ts";
+import { digitsOf, scaleCheck, scaleIn, tooManyDecimals } from "../values/exact-numeric.ts";
+
+const CHOICES = ["coalesce", "ifnull", "greatest", "least"];
 
 type Checked = Pick<Column, "name" | "type" | "isExact">;
 
@@ -43,18 +45,36 @@ export function exactExpression(column: Checked, expression: string): string {
 
 function valueEdits(column: Checked | undefined, value: readonly Token[]): readonly Edit[] {
   if (!column?.isExact || (value.length === 1 && isWord(value[0], "default", "null"))) return [];
+  for (const each of alternativesIn(value)) checkLiteral(column, literalIn(each) ?? "");
   const literal = literalIn(value);
-  const digits = literal === undefined ? undefined : digitsOf(literal);
-  if (digits === undefined) return around(value, ...checkOf(column, value));
+  if (literal === undefined || digitsOf(literal) === undefined)
+    return around(value, ...checkOf(column, value));
   // A dump has too many literals for a check in the engine.
+  checkLiteral(column, literal);
+  return [{ start: value[0]!.start, end: value.at(-1)!.end, text: ` ${quotedText(literal)} ` }];
+}
+
+function checkLiteral(column: Checked, literal: string): void {
   const scale = scaleIn(column.type)!;
-  const [start, end] = [value[0]!.start, value.at(-1)!.end];
-  if (digits.places <= scale) return [{ start, end, text: ` ${quotedText(literal!)} ` }];
-  throw new SqlError("KHONSU_SQL_INVALID", literal!.slice(0, 60) + tooManyPlaces(scale, ownerOf(column)));
+  if ((digitsOf(literal)?.decimals ?? 0) > scale)
+    throw new SqlError("KHONSU_SQL_INVALID", literal.slice(0, 60) + tooManyDecimals(scale, ownerOf(column)));
 }
 
 function checkOf(column: Checked, value: readonly Token[]): readonly [string, string] {
-  return placesCheck({ scale: scaleIn(column.type)!, owner: ownerOf(column), roundsFloats: divides(value) });
+  return scaleCheck({ scale: scaleIn(column.type)!, owner: ownerOf(column), roundsFloats: divides(value) });
+}
+
+/** The engine casts the alternatives of a choice to one type, which may round a literal before the check. */
+function alternativesIn(value: readonly Token[]): readonly (readonly Token[])[] {
+  const top = outermost(value);
+  const list = isWord(value[0], ...CHOICES) ? inParentheses(value.slice(1)) : undefined;
+  if (list !== undefined) return itemsOf(list);
+  if (!isWord(value[0], "case") || !isWord(value.at(-1), "end")) return [];
+  const words = top.filter((token) => isWord(token, "when", "then", "else", "end"));
+  const positions = new Map(value.map((token, i) => [token, i]));
+  return words.flatMap((word, i) =>
+    isWord(word, "then", "else") ? [value.slice(positions.get(word)! + 1, positions.get(words[i + 1]!))] : [],
+  );
 }
 
 function ownerOf({ name }: Checked): string {

@@ -1,6 +1,6 @@
 /** Gives NUMERIC without a precision its wide type, and keeps a cast to it from rounding (SQ-23). */
 import { SqlError } from "../sql-error.ts";
-import { digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, placesCheck } from "../values/exact-numeric.ts";
+import { digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
 import { DECIMAL_DIGITS_MAX } from "../values/scalar.ts";
 import { isName } from "./clauses.ts";
 import { around, type Edit } from "./edits.ts";
@@ -72,7 +72,7 @@ export function numericCasts(tokens: readonly Token[], isStored: boolean): reado
     if (operand.length === 1 && operand[0]!.kind === "string" && allFit(operand[0]!.text)) return;
     const first = call ?? range[0];
     if (isSymbol(tokens[first - 1], "(") && isWord(tokens[first - 2], "round", "trunc")) return;
-    const [before, after] = placesCheck({
+    const [before, after] = scaleCheck({
       scale: NUMERIC_SCALE,
       owner: mayFail ? "NUMERIC" : undefined,
       roundsFloats: !isStored || divides(operand),
@@ -102,19 +102,19 @@ type Range = readonly [number, number];
 /** Whether the wide type holds all numbers in the text of an array. */
 function allFit(text: string): boolean {
   const items = text.split(/[\s,[\]{}]+/).filter((item) => !/^(null)?$/i.test(item));
-  return items.every((item) => (digitsOf(item)?.places ?? Number.POSITIVE_INFINITY) <= NUMERIC_SCALE);
+  return items.every((item) => (digitsOf(item)?.decimals ?? Number.POSITIVE_INFINITY) <= NUMERIC_SCALE);
 }
 
 /** Undefined unless the text is a number. */
 function typeOfLiteral(text: string, position: number): string | undefined {
   const digits = digitsOf(text);
   if (digits === undefined) return undefined;
-  const { whole, places } = digits;
-  if (whole + places > DECIMAL_DIGITS_MAX) {
+  const { whole, decimals } = digits;
+  if (whole + decimals > DECIMAL_DIGITS_MAX) {
     const message = `${text.slice(0, 60)} has more than ${DECIMAL_DIGITS_MAX} digits, so NUMERIC cannot hold it`;
     throw new SqlError("KHONSU_SQL_INVALID", message, { position });
   }
-  const scale = Math.min(Math.max(places, NUMERIC_SCALE), DECIMAL_DIGITS_MAX - whole);
+  const scale = Math.min(Math.max(decimals, NUMERIC_SCALE), DECIMAL_DIGITS_MAX - whole);
   return `DECIMAL(${DECIMAL_DIGITS_MAX}, ${scale})`;
 }
 

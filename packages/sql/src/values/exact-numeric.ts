@@ -2,13 +2,17 @@
  * NUMERIC without a precision keeps every digit in PostgreSQL. The engine has no such type, and rounds in
  * each cast. So it becomes a wide decimal, and a value passes a check before it is cast to that (SQ-23).
  */
-import type { Field } from "@khonsu/core/apache-arrow";
+import { DataType, type Field } from "@khonsu/core/apache-arrow";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { DECIMAL_DIGITS_MAX } from "./scalar.ts";
 
 /** The scales of factors add up. This one leaves 18 digits for a product of two, and 8 for one of three. */
 export const NUMERIC_SCALE = 10;
 export const NUMERIC_TYPE: string = `DECIMAL(${DECIMAL_DIGITS_MAX}, ${NUMERIC_SCALE})`;
+
+export function isWideNumeric(type: DataType): boolean {
+  return DataType.isDecimal(type) && type.precision === DECIMAL_DIGITS_MAX && type.scale === NUMERIC_SCALE;
+}
 
 /** Field metadata of a column that was defined with more places than its type has. */
 const EXACT = "khonsu:exact";
@@ -28,19 +32,19 @@ export function scaleIn(type: string): number | undefined {
 }
 
 /** The digits that a number needs before and after its point; undefined for any other text. */
-export function digitsOf(text: string): { readonly whole: number; readonly places: number } | undefined {
+export function digitsOf(text: string): { readonly whole: number; readonly decimals: number } | undefined {
   const [, whole, fraction = "", exponent = "0"] =
     /^\s*[+-]?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?\s*$/i.exec(text) ?? [];
   if (whole === undefined) return undefined;
   const digits = whole + fraction;
   const [first, point] = [digits.search(/[1-9]/), whole.length + Number(exponent)];
-  if (first < 0) return { whole: 0, places: 0 };
+  if (first < 0) return { whole: 0, decimals: 0 };
   let end = digits.length;
   while (digits[end - 1] === "0") end--;
-  return { whole: Math.max(0, point - first), places: Math.max(0, end - point) };
+  return { whole: Math.max(0, point - first), decimals: Math.max(0, end - point) };
 }
 
-export interface PlacesCheck {
+export interface ScaleCheck {
   readonly scale: number;
   /** Names the column or the type in the error. Undefined gives null instead of an error. */
   readonly owner: string | undefined;
@@ -49,7 +53,7 @@ export interface PlacesCheck {
 }
 
 /** The end of the error for a number that does not fit. */
-export function tooManyPlaces(scale: number, owner: string): string {
+export function tooManyDecimals(scale: number, owner: string): string {
   return ` has more than ${scale} digits after the decimal point, so ${owner} cannot hold it. Round it, or use NUMERIC with a precision and a scale.`;
 }
 
@@ -57,15 +61,15 @@ export function tooManyPlaces(scale: number, owner: string): string {
  * The texts before and after an expression that check each number in its value. The expression is evaluated
  * once, and keeps its type.
  */
-export function placesCheck({ scale, owner, roundsFloats }: PlacesCheck): readonly [string, string] {
+export function scaleCheck({ scale, owner, roundsFloats }: ScaleCheck): readonly [string, string] {
   const [value, number] = [quotedName("khonsu:value"), quotedName("khonsu:number")];
   const part = (pattern: string) => `regexp_extract(${number}, ${quotedText(pattern)}, 1)`;
-  const places = `length(${part(String.raw`\.(\d*[1-9])`)}) - coalesce(TRY_CAST(${part("[eE](.*)")} AS BIGINT), 0)`;
+  const decimals = `length(${part(String.raw`\.(\d*[1-9])`)}) - coalesce(TRY_CAST(${part("[eE](.*)")} AS BIGINT), 0)`;
   const numbers = String.raw`regexp_extract_all(replace(${value}::VARCHAR, '_', ''), '[\d.]+([eE][-+]?\d+)?')`;
-  const misfit = `list_filter(${numbers}, lambda ${number}: ${places} > ${scale})[1]`;
+  const misfit = `list_filter(${numbers}, lambda ${number}: ${decimals} > ${scale})[1]`;
   const passes = `${roundsFloats ? `typeof(${value}) IN ('DOUBLE', 'FLOAT') OR ` : ""}${misfit} IS NULL`;
   const refusal =
-    owner === undefined ? "NULL" : `error(${misfit} || ${quotedText(tooManyPlaces(scale, owner))})`;
+    owner === undefined ? "NULL" : `error(${misfit} || ${quotedText(tooManyDecimals(scale, owner))})`;
   return [
     " (list_transform([",
     `], lambda ${value}: CASE WHEN ${passes} THEN ${value} ELSE ${refusal} END)[1]) `,

@@ -69,17 +69,23 @@ export function parseNumber(text: string): Scalar | undefined {
   return { kind: "decimal", value: BigInt(whole + fraction), scale: fraction.length, digits: whole.length };
 }
 
-const TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|\+00|\+00:00)?)?$/;
+const TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|([+-])(0\d|1[0-5])(?::([0-5]\d))?)?)?$/;
 
-/** A date or a timestamp in the form of ISO 8601, if the type holds it without rounding. */
+/**
+ * A date or a timestamp in the form of ISO 8601, if the type holds it without rounding. As in PostgreSQL, a
+ * type without a time zone ignores the offset.
+ */
 export function parseTime(text: string, type: TimeType): Scalar | undefined {
-  const [, day, clock = "00:00:00", fraction = "", zone] = TIME.exec(text) ?? [];
-  if (day === undefined || (zone !== undefined && type !== "zoned")) return undefined;
+  const [, day, clock = "00:00:00", fraction = "", sign = "", hours = "0", minutes = "0"] =
+    TIME.exec(text) ?? [];
+  if (day === undefined) return undefined;
   const iso = `${day}T${clock}.000Z`;
   const date = new Date(iso);
   // JavaScript takes 30 February for a day in March.
   if (Number.isNaN(date.getTime()) || date.toISOString() !== iso) return undefined;
-  const value = BigInt(date.getTime()) * 1_000_000n + BigInt(fraction.padEnd(9, "0"));
+  const offset = type === "zoned" ? (Number(sign + hours) * 60 + Number(sign + minutes)) * 60_000 : 0;
+  const value = BigInt(date.getTime() - offset) * 1_000_000n + BigInt(fraction.padEnd(9, "0"));
   return value % NANOS[type] === 0n ? timeScalar(value, type) : undefined;
 }
 
