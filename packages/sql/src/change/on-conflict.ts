@@ -27,7 +27,7 @@ const ROUNDS_MAX = 3;
 /** After this many attempts, a violation stands. */
 const ATTEMPTS_MAX = 3;
 
-type Run = (value: TableValue | undefined) => Promise<RecordBatch>;
+type Run = (value: TableValue | undefined, target: PlannedTarget) => Promise<RecordBatch>;
 
 /** Whether the statement is an INSERT OR REPLACE that leaves some columns of a stored row as they are. */
 export function replacesSomeColumns({ table: { columns }, listed }: PlannedTarget): boolean {
@@ -71,7 +71,9 @@ export async function insertResolving(
       return await insertOnce(writer, target, run, readAll);
     } catch (error) {
       // Under read committed the colliding row may have been committed after the statement looked for it.
-      if (attempt === ATTEMPTS_MAX || !isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
+      // That shows before the write. The rules are verified within it, and would fail again.
+      const isCollision = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && !writer.hasBegunWrite;
+      if (attempt === ATTEMPTS_MAX || !isCollision) throw error;
     }
   }
 }
@@ -87,21 +89,24 @@ async function insertOnce(
   const key = identifying(target, writer.shape);
   if (target.kind !== "upsert" && positionsIn(schema, key.on).some((i) => assigned.includes(i)))
     throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
-  let found = target.table.isRead ? undefined : await runOnColliding(writer, run);
+  let found = target.table.isRead ? undefined : await runOnColliding(writer, target, run);
   if (found === undefined) {
     const value = await readAll();
-    found = { known: concatBatches(value.batches), rows: await run(value) };
+    found = { known: concatBatches(value.batches), ...(await runOnAll(value, target, run)) };
   }
-  const { known, rows } = found;
+  const { known, rows, isInserted } = found;
   if (rows.numRows === 0) return rows;
   const all = newRows(rows, schema);
   // A null collides with nothing, so beside a hidden key each row with a null counts as new.
-  const identified = (batch: RecordBatch) =>
-    new Map(
-      writer.keysOf(batch, key).map((each, row) => [each ?? (hasHiddenKey(schema) ? Symbol() : null), row]),
-    );
-  const positionOf = known === undefined ? new Map<unknown, number>() : identified(known);
-  const last = [...identified(all)];
+  const identities = (batch: RecordBatch) =>
+    writer.keysOf(batch, key).map((each) => each ?? (hasHiddenKey(schema) ? Symbol() : null));
+  const positionOf = new Map<unknown, number>(known && identities(known).map((each, row) => [each, row]));
+  const lastRows = new Map<unknown, number>();
+  for (const [row, each] of identities(all).entries()) {
+    const isDuplicate = isInserted?.(row) && (positionOf.has(each) || lastRows.has(each));
+    lastRows.set(isDuplicate ? Symbol() : each, row);
+  }
+  const last = [...lastRows];
   const added = takeRows(
     [all],
     last.flatMap(([each, row]) => (positionOf.has(each) ? [] : [row])),
@@ -148,11 +153,38 @@ function identifying(target: PlannedTarget, shape: TableShape): IndexDefinition 
   );
 }
 
+interface Outcome {
+  /** The stored rows that the engine had. */
+  readonly known: RecordBatch | undefined;
+  readonly rows: RecordBatch;
+  /** Set if a new row may have the key of another one. */
+  readonly isInserted?: (row: number) => boolean;
+}
+
+/**
+ * The engine does not say which constraint a duplicate breaks. The statement then runs without constraints,
+ * so that the store finds the duplicate, as it does for any other change.
+ */
+async function runOnAll(value: TableValue, target: PlannedTarget, run: Run): Promise<Omit<Outcome, "known">> {
+  try {
+    return { rows: await run(value, target) };
+  } catch (error) {
+    if (!(error instanceof SqlError) || !/duplicate key "/i.test(error.message)) throw error;
+  }
+  const rows = await run(value, { ...target, isUnconstrained: true });
+  const actions = rows.getChildAt(rows.numCols - 1)!;
+  return {
+    rows: columnsAt(rows, [...rows.schema.fields.keys()].slice(0, -1)),
+    isInserted: (row) => actions.get(row) === "INSERT",
+  };
+}
+
 /** @returns undefined if the statement needs the whole table */
 async function runOnColliding(
   writer: TableWriter,
+  target: PlannedTarget,
   run: Run,
-): Promise<{ readonly known: RecordBatch | undefined; readonly rows: RecordBatch } | undefined> {
+): Promise<Outcome | undefined> {
   const parts: RecordBatch[] = [];
   const keys = new Set<KeyValue | null>();
   const unknownIn = (rows: RecordBatch) =>
@@ -164,7 +196,7 @@ async function runOnColliding(
     const known = parts.length === 0 ? undefined : concatWidening(parts);
     let rows: RecordBatch;
     try {
-      rows = await run(known && valueOfRows(known));
+      rows = await run(known && valueOfRows(known), target);
     } catch (error) {
       // The failing row may collide with a stored row, and would then have been skipped.
       if (error instanceof SqlError && error.code === "KHONSU_SQL_INVALID") return undefined;

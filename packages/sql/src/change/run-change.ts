@@ -49,7 +49,7 @@ export interface Changed {
 }
 
 /** Runs the statement on these rows of its target, and returns what `Scratch.text` describes. */
-export type RunOn = (value: TableValue | undefined) => Promise<RecordBatch>;
+export type RunOn = (value: TableValue | undefined, form?: PlannedTarget) => Promise<RecordBatch>;
 
 /** A table has changed its columns since the statement was planned. */
 class StalePlan extends Error {}
@@ -97,7 +97,7 @@ async function attempt(
     table.ref.key === undefined ? undefined : batchTableOf(snapshot.tx, table.ref.key),
     shape,
   );
-  const run: RunOn = (value) => runDrawing(context, plan, target, value, parameters, generated);
+  const run: RunOn = (value, form = target) => runDrawing(context, plan, form, value, parameters, generated);
   const readAll = async () => {
     const { key } = table.ref;
     const within = partitionsOf(plan, table, parameters);
@@ -119,9 +119,7 @@ async function attempt(
       // Rows cannot be looked up by a key that the table does not have yet.
       const isRead = table.isRead || shape.metadata!.keyColumn === undefined;
       const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
-      const runResolving: RunOn = (value) =>
-        runDrawing(context, plan, resolving, value, parameters, generated);
-      rows = await insertResolving(keyed, resolving, runResolving, readAll);
+      rows = await insertResolving(keyed, resolving, run, readAll);
     } else {
       rows =
         (await runDirect(plan, shape, undefined, parameters, signal, generated)) ??

@@ -80,11 +80,12 @@ function scratchReporting(
   const reported = (positions: readonly number[]) =>
     positions.map((i) => `${quotedName(table.columns[i]!.name)} AS ${ROW}_${i}`);
   if (isInsert(target)) {
-    const parts = [...table.columns.map(definitionOf), ...(target.resolves ? constraintsOf(table) : [])];
+    const constraints = target.resolves && !target.isUnconstrained ? constraintsOf(table) : [];
+    const parts = [...table.columns.map(definitionOf), ...constraints];
     const values = table.columns.map(copiedValue);
     const all = [...first, ...reported([...table.columns.keys()])].join(", ");
     const { setup, fill } = create(path, parts, values);
-    const clause = `RETURNING ${all}${own}`;
+    const clause = `RETURNING ${all}${own}${target.isUnconstrained ? ", merge_action" : ""}`;
     const staged = target.resolves ? stagedInsert(target, clause, parameters) : undefined;
     return {
       setup: setup + (staged?.setup ?? ""),

@@ -49,7 +49,8 @@ export function stagedInsert(
       ? [positionsOf(columns, named)]
       : visibleConstraints(table).map(({ on }) => positionsIn(table.schemaOfRows, on));
   const isSafe = constraints.length === 1 && constraints[0]!.every((i) => !columns[i]!.isNullable);
-  if (isSafe || insertsOneRow(tokens.slice(0, index), nameIndex)) return undefined;
+  if (!target.isUnconstrained && (isSafe || insertsOneRow(tokens.slice(0, index), nameIndex)))
+    return undefined;
 
   const text = `${target.text} ${returning}`;
   const all = tokensOf(text);

@@ -36,6 +36,8 @@ import { inSlices } from "./slices.ts";
 
 export class TableWriter {
   readonly shape: TableShape;
+  /** Whether the transaction has got a write, even one that has failed. */
+  hasBegunWrite = false;
   readonly #snapshot: ChangeSnapshot;
   readonly #key: string;
   readonly #table: BatchTable | undefined;
@@ -212,6 +214,7 @@ export class TableWriter {
   }
 
   async #apply(overwritten: readonly Overwritten[], write: () => MaybePromise<void>): Promise<void> {
+    this.hasBegunWrite = true;
     await this.#snapshot.write(overwritten, write);
     this.#snapshot.written.add(this.#key);
   }

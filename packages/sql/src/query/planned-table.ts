@@ -23,6 +23,8 @@ export type PlannedTarget = ChangeTarget & {
   readonly table: PlannedTable;
   /** Whether the engine's plan reads the table in another place too. */
   readonly isReadAgain?: boolean | undefined;
+  /** Whether a conflict clause runs on a table without constraints. A last column has each row's action. */
+  readonly isUnconstrained?: boolean | undefined;
   /** Undefined if the statement runs on the scratch table as it is. */
   readonly form?: ScratchForm | undefined;
 };
