@@ -2,7 +2,7 @@
  * get, put, delete, scan, txn and watch as processes, on a cluster of three nodes and on a store in a
  * directory.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tableFromIPC } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -66,6 +66,16 @@ describe("get", () => {
       expect.stringContaining("khonsu: KHONSU_STORE_ABSENT: There is no store in "),
     ]);
   });
+});
+
+test("sql creates a store for a script that creates a table, but not for one that needs a table", async () => {
+  const dir = join(directory.path, "new", "store");
+  for (const text of ["select 'create'", "insert into notes values (1)"])
+    expect((await runKhonsu("sql", text, "--dir", dir)).stderr).toContain("KHONSU_STORE_ABSENT");
+  expect(existsSync(dir)).toBe(false);
+  const input = "begin; -- first\ncreate table notes (id int); insert into notes values (1); commit";
+  expect(await quickKhonsu({ input }, "sql", "--dir", dir)).toMatchObject({ status: 0 });
+  expect((await quickKhonsu({}, "get", "notes", "--dir", dir)).stdout).toBe("id\n1\n");
 });
 
 describe("put", () => {

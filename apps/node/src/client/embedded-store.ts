@@ -36,6 +36,6 @@ export function checkPresent(directory: string): void {
 }
 
 export function storeAbsent(directory: string): CommandError {
-  const message = `There is no store in ${directory}: khonsu put --dir creates one`;
+  const message = `There is no store in ${directory}: khonsu put --dir creates one, and so does CREATE TABLE`;
   return new CommandError(message, { code: "KHONSU_STORE_ABSENT" });
 }

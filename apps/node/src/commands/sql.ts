@@ -25,21 +25,20 @@ export function sqlCommand(): Command {
 }
 
 async function sql(statement: string | undefined, values: readonly string[], flags: SqlFlags): Promise<void> {
-  const [{ openStore }, { openShell }, { connectionOf }] = await Promise.all([
+  const [{ openStore }, { openShell, suitsNewStore }, { connectionOf }] = await Promise.all([
     import("../client/open-store.ts"),
     import("../client/sql/shell.ts"),
     import("../client/connection.ts"),
   ]);
-  await using store = await openStore(flags);
+  const { text } = await import("node:stream/consumers");
+  const script = statement ?? (process.stdin.isTTY ? undefined : await text(process.stdin));
+  const create = flags.dir !== undefined && script !== undefined && (await suitsNewStore(script));
+  await using store = await openStore(flags, { create });
   await using shell = await openShell(
     store,
     flags,
     flags.dir === undefined ? await connectionOf(flags) : undefined,
   );
-  if (statement !== undefined) await shell.runScript(statement, values);
-  else if (process.stdin.isTTY) await (await import("../client/sql/prompt.ts")).runPrompt(shell);
-  else {
-    const { text } = await import("node:stream/consumers");
-    await shell.runScript(await text(process.stdin));
-  }
+  if (script === undefined) await (await import("../client/sql/prompt.ts")).runPrompt(shell);
+  else await shell.runScript(script, statement === undefined ? undefined : values);
 }

@@ -30,6 +30,16 @@ const DESCRIBE = `SELECT column_name AS "column", data_type AS type, is_nullable
   FROM information_schema.columns c
   WHERE if(table_schema = 'main', '', table_schema || '/') || table_name = ? ORDER BY ordinal_position`;
 
+/** The changes that need no table. Any other statement on a new store suggests a wrong directory. */
+const FIRST_CHANGE = /^(create\b|(drop|alter) \w+ if exists\b)/i;
+
+/** Whether a store is created for the script if there is none. */
+export async function suitsNewStore(script: string): Promise<boolean> {
+  const { splitStatements, withoutComments } = await import("@khonsu/sql/internal");
+  const { complete, rest } = splitStatements(script);
+  return [...complete, rest].some((statement) => FIRST_CHANGE.test(withoutComments(statement)));
+}
+
 /** @param connection to the nodes that run statements. Without one they run in this process. */
 export async function openShell(
   store: StoreClient,
