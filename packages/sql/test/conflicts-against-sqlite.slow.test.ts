@@ -72,7 +72,7 @@ test.for(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
         : generateInsert(random);
       history.push(text);
       const actual = await run(text).catch((error: Error) =>
-        /unique|duplicate/i.test(error.message) ? "violation" : error,
+        error.code === "KHONSU_CONSTRAINT_VIOLATED" ? "violation" : error,
       );
       expect(actual, history.join(";\n")).toEqual(countOf(text));
       const all = "SELECT * FROM t ORDER BY id";

@@ -52,7 +52,7 @@ describe.for(STORES)("$name", ({ store, run }) => {
       await store.transact(async (tx) => {
         await run("truncate shops cascade", { tx });
         await run("insert into shops values (3, 3, null)", { tx });
-      });
+      }, {});
       expect(await counts()).toEqual([1, 0, 0, 0]);
     });
 

@@ -66,7 +66,7 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
       const fails = (call: SqlCall) =>
         expect(run(text, call)).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED", ...details });
       await fails({});
-      await store.transact((tx) => fails({ tx }));
+      await store.transact((tx) => fails({ tx }), {});
       const transaction = await session.begin();
       await fails({ transaction });
       await transaction.commit();
