@@ -21,6 +21,7 @@ export {
   type StoredHead,
 } from "./backup/partitioned-tables.ts";
 export { type BackupSurvey, surveyBackup } from "./backup/read-backup.ts";
+export { type PlanOptions, planRestore, setAside } from "./backup/reconcile/restore-plan.ts";
 export { restoreValues } from "./backup/restore.ts";
 export { completePartitions, incompleteTables } from "./backup/restore-partitions.ts";
 export { type RestoredStore, verifyRestore } from "./backup/restore-rules.ts";

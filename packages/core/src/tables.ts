@@ -75,8 +75,9 @@ export {
   PARTITIONS_DEFAULT,
   withCount,
 } from "./row-codec/partitioning.ts";
+export { haveSameValues } from "./row-codec/recode.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
-export { columnsOfCondition, NO_RULES } from "./row-codec/rules.ts";
+export { columnsOfCondition, NO_RULES, rulesIfAny, withColumns } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
@@ -128,6 +129,7 @@ export {
   altersRules,
   changesNullability,
   defineOf,
+  planTableChange,
   SQL_DEFAULT,
   SQL_HIDDEN,
   strictDefineOf,

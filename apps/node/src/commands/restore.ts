@@ -1,5 +1,6 @@
 /** `khonsu restore`: writes the content of a backup to a store. */
 
+import { printable } from "@khonsu/files/printable";
 import { Command, Option } from "commander";
 import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
@@ -9,6 +10,7 @@ interface RestoreFlags extends ConnectionFlags {
   readonly exists: "fail" | "replace";
   readonly restart?: true;
   readonly fillMissing?: true;
+  readonly setAside?: true;
   readonly quiet?: true;
 }
 
@@ -25,6 +27,7 @@ export function restoreCommand(): Command {
     )
     .option("--restart", "start again, ignoring an interrupted restore of another backup")
     .option("--fill-missing", "create the partitions that a rescued backup lacks, without rows")
+    .option("--set-aside", "put rescued rows that do not fit their partitioned table into a new table")
     .option("--quiet", "do not show progress")
     .action(restoreFile);
   return withConnection(command);
@@ -40,6 +43,8 @@ async function restoreFile(path: string, flags: RestoreFlags): Promise<void> {
     () => "The keys restored so far are kept, and the same command resumes from there",
   );
   await using store = await openStore(flags, { create: true });
-  const { rows, keys } = await restore(store, path, flags, createProgress(flags.quiet === true));
+  const onNotice = (text: string) => process.stderr.write(`${printable(text)}\n`);
+  const progress = createProgress(flags.quiet === true);
+  const { rows, keys } = await restore(store, path, { ...flags, onNotice }, progress);
   process.stderr.write(`${counted(rows, "row")} under ${counted(keys, "key")}\n`);
 }

@@ -4,7 +4,6 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { storedDefinition, type TableDefinition } from "@khonsu/core/tables";
 import { concatWidening } from "@khonsu/core/values";
 import type { BackupManifest } from "./backup-frames.ts";
-import type { PartitionedTable } from "./partitioned-tables.ts";
 import { batchesOf, readStored, type StoredEntry } from "./read-backup.ts";
 
 /** @internal */
@@ -19,9 +18,10 @@ export type BackupValue = ValueHead &
     | { readonly kind: "small"; readonly batch: RecordBatch; readonly bytes: number }
     /** The caller reads `batches` before it requests the next value. It should upload them. */
     | { readonly kind: "large"; readonly batches: AsyncIterable<RecordBatch> }
-    /** Only a restore makes these. */
-    | { readonly kind: "marker"; readonly table: PartitionedTable }
   );
+
+/** Only a restore makes these. @internal */
+export type Marker = ValueHead & { readonly kind: "marker" };
 
 /** @internal */
 export type SmallValue = Extract<BackupValue, { kind: "small" }>;
@@ -70,6 +70,14 @@ export async function skipValue(value: BackupValue): Promise<void> {
   if (value.kind === "large") for await (const _ of value.batches);
 }
 
+/** All rows of a value, in memory. */
+export async function wholeValue(value: BackupValue): Promise<RecordBatch> {
+  if (value.kind === "small") return value.batch;
+  const batches: RecordBatch[] = [];
+  for await (const batch of value.batches) batches.push(batch);
+  return concatWidening(batches);
+}
+
 async function* entriesOf(
   source: AsyncIterable<Uint8Array>,
   { onEntry, onManifest }: ValueOptions,
@@ -97,9 +105,9 @@ const GROUP_BYTES = 2 ** 18;
  * @internal
  */
 export async function* groupForRestore(
-  values: AsyncIterable<BackupValue>,
+  values: AsyncIterable<BackupValue | Marker>,
   keysMax: number,
-): AsyncGenerator<SmallValue[] | Exclude<BackupValue, SmallValue>, void, undefined> {
+): AsyncGenerator<SmallValue[] | Exclude<BackupValue, SmallValue> | Marker, void, undefined> {
   let group: SmallValue[] = [];
   let bytes = 0;
   for await (const value of values) {

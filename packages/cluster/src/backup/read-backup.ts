@@ -3,7 +3,7 @@
  * without a manifest, or with bytes after it, is not complete.
  */
 
-import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   declaredSchema,
   decodeDefinition,
@@ -16,7 +16,7 @@ import { checkKey, decode } from "../protobuf/fields.ts";
 import type { BackupManifest } from "./backup-frames.ts";
 import { corrupt, digestAfter, PARTITIONS_FORMAT, readFrames, TABLES_FORMAT } from "./framing.ts";
 import { Frame, type Manifest } from "./gen/backup.ts";
-import { type PartitionedTable, partitionedTables, type StoredHead } from "./partitioned-tables.ts";
+import type { StoredHead } from "./partitioned-tables.ts";
 
 // Without `ignoreBOM` a key that begins with U+FEFF would lose it.
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -160,25 +160,24 @@ export async function verifyBackup(source: AsyncIterable<Uint8Array>): Promise<B
 /** What a restore has to know before it writes. @internal */
 export interface BackupSurvey {
   readonly manifest: BackupManifest;
-  readonly partitioned: ReadonlyMap<string, PartitionedTable>;
+  /** The keys of each table that has a marker or a partition. */
+  readonly partitioned: ReadonlyMap<string, readonly StoredHead[]>;
 }
 
 /** Like `verifyBackup`. @internal */
 export async function surveyBackup(source: AsyncIterable<Uint8Array>): Promise<BackupSurvey> {
   const reading = readStored(source);
-  const heads: StoredHead[] = [];
-  const schemas = new Map<string, Schema>();
+  const partitioned = new Map<string, StoredHead[]>();
   for (;;) {
     const { done, value } = await reading.next();
-    if (done === true) return { manifest: value, partitioned: partitionedTables(heads) };
+    if (done === true) return { manifest: value, partitioned };
     for (const entry of value.format < PARTITIONS_FORMAT ? [] : value.entries) {
       const { key, definition: text, isContinuation } = entry;
       const name = tableOfKey(key);
-      if (isContinuation || !(isTextWithPartitioning(text) || schemas.has(key))) continue;
-      // One partition shows the columns, unless the table's own key follows.
-      if (name === key || !schemas.has(name)) schemas.set(name, declaredSchema(batchesOf(entry)[0]!.schema));
-      const schema = schemas.get(name)!;
-      heads.push({ key, schema, definition: text === undefined ? text : storedDefinition(schema, text) });
+      if (isContinuation || !(isTextWithPartitioning(text) || partitioned.has(key))) continue;
+      const schema = declaredSchema(batchesOf(entry)[0]!.schema);
+      const definition = text === undefined ? text : storedDefinition(schema, text);
+      partitioned.set(name, [...(partitioned.get(name) ?? []), { key, schema, definition }]);
     }
   }
 }

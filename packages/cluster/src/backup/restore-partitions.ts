@@ -4,71 +4,114 @@
  * read as absent, and a program could create it again over the restored partitions.
  */
 import { KhonsuError, type TransactionContext } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { codeOf } from "@khonsu/core/errors";
 import {
+  describePartitioning,
   emptyBatchOf,
-  encodeDefinition,
   isPartitionKey,
+  isSamePartitioning,
   type LoadOptions,
   loadRows,
-  NO_RULES,
-  type TableDefinition,
+  type StagedRows,
+  stageRows,
   tableOfKey,
   transferOf,
+  type UploadingStore,
 } from "@khonsu/core/tables";
-import { type BackupValue, skipValue } from "./backup-values.ts";
-import { lacksRows, missingPartitionsText, type PartitionedTable } from "./partitioned-tables.ts";
+import { type BackupValue, type Marker, skipValue } from "./backup-values.ts";
+import { missingPartitionsText, type PartitionedTable } from "./partitioned-tables.ts";
+import { convertRows } from "./reconcile/convert-rows.ts";
+import { type RestorePlan, storedRows } from "./reconcile/restore-plan.ts";
+import { hasForm, type TablePlan } from "./reconcile/table-plan.ts";
 import { keepMarks, type RestoredStore } from "./restore-rules.ts";
 
-type Tables = ReadonlyMap<string, PartitionedTable>;
-
-/** The values with each marker before its table's first partition, and without those of other layouts. */
+/** The values with each marker before its table's first partition, and without those of ordinary tables. */
 export async function* markersFirst(
   values: AsyncIterable<BackupValue>,
-  tables: Tables,
-): AsyncGenerator<BackupValue, void, undefined> {
-  const begun = new Set<PartitionedTable>();
+  { tables }: RestorePlan,
+): AsyncGenerator<BackupValue | Marker, void, undefined> {
+  const begun = new Set<TablePlan>();
   for await (const value of values) {
     const { key, definition } = value;
     const table = tables.get(tableOfKey(key));
     if (table !== undefined && !begun.has(table)) {
       begun.add(table);
-      yield { kind: "marker", key: table.layout.table, definition: table.definition, table };
+      yield { kind: "marker", key: table.layout.table, definition: table.definition };
     }
-    const isLeftOver = isPartitionKey(key) && definition?.partitioning !== undefined;
-    if (table === undefined ? !isLeftOver : table.layout.keys.includes(key)) yield value;
+    // A marker has no rows.
+    const hasRows = definition?.partitioning === undefined || (table !== undefined && isPartitionKey(key));
+    if (hasRows) yield value;
     else await skipValue(value);
   }
 }
 
 /**
- * Replaces a table by its marker. If the backup has only some partitions, the same table keeps its others, so
- * that the backups of several survivors complete each other.
+ * Undefined if the value of a key is written as it is. Otherwise it returns the function that gives the
+ * partitions to write in its place, which may be none.
  */
-export async function restoreMarker(
-  tx: TransactionContext,
-  table: PartitionedTable,
-  options: LoadOptions,
-): Promise<void> {
-  const { definition, layout, schema } = table;
-  if (lacksRows(table)) {
-    const [stored] = await transferOf(tx).listTables({
-      key: layout.table,
-      bytesMin: Number.POSITIVE_INFINITY,
-    });
-    const hasSameColumns = stored?.schema.names.join("\0") === schema.names.join("\0");
-    if (hasSameColumns && stored.definition && ownText(stored.definition) === ownText(definition)) return;
-  }
-  await keepMarks(tx, layout.table, definition);
-  await loadRows(tx, layout.table, emptyBatchOf(schema), options);
+export function conversionOf(
+  { tables }: RestorePlan,
+  key: string,
+): ((rows: RecordBatch) => Promise<Map<string, RecordBatch>>) | undefined {
+  const plan = tables.get(tableOfKey(key));
+  if (plan === undefined) return undefined;
+  const used = plan.used.find((each) => each.source.isOfBackup && each.key === key);
+  if (used === undefined) return async () => new Map();
+  return hasForm(used.source, plan) ? undefined : (rows) => convertRows(plan, used, rows);
 }
 
-/** The referrers are left out, since a restore adds those of the target. */
-function ownText(definition: TableDefinition): string {
-  return encodeDefinition({ ...definition, rules: { ...(definition.rules ?? NO_RULES), referrers: [] } });
+/** Partitions that one transaction writes. A cluster has their rows beforehand, so they need not fit here. */
+export class StagedPartitions implements AsyncDisposable {
+  readonly #store: UploadingStore;
+  readonly #staged: StagedRows[] = [];
+
+  constructor(store: UploadingStore) {
+    this.#store = store;
+  }
+
+  async add(partitions: ReadonlyMap<string, RecordBatch>): Promise<void> {
+    for (const [key, rows] of partitions) {
+      async function* batches() {
+        yield rows;
+      }
+      this.#staged.push(await stageRows(this.#store, key, batches(), undefined, "replace"));
+    }
+  }
+
+  async writeIn(tx: TransactionContext, options: LoadOptions): Promise<void> {
+    for (const staged of this.#staged) await staged.writeIn(tx, options);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#staged.map((staged) => staged.drop()));
+  }
+}
+
+/** Converts the partitions that only the target has, so that the backups of survivors complete each other. */
+export async function stageKept(
+  store: RestoredStore,
+  plan: TablePlan,
+  staged: StagedPartitions,
+): Promise<void> {
+  for (const used of plan.used.filter(({ source }) => !source.isOfBackup))
+    await staged.add(await convertRows(plan, used, await storedRows(store, used.key)));
+}
+
+/** Replaces a table by its marker and the partitions that it keeps, so that no interruption loses those. */
+export async function restoreMarker(
+  tx: TransactionContext,
+  { definition, layout, schema }: PartitionedTable,
+  kept: StagedPartitions,
+  options: LoadOptions,
+): Promise<void> {
+  await keepMarks(tx, layout.table, definition);
+  await loadRows(tx, layout.table, emptyBatchOf(schema), options);
+  await kept.writeIn(tx, options);
 }
 
 /**
- * Writes the missing copies of copied tables.
+ * Writes the missing copies of copied tables, and gives each complete table its latest layout.
  *
  * @param fillsMissing whether other missing partitions are created without rows
  * @returns the tables that still lack partitions
@@ -76,27 +119,63 @@ function ownText(definition: TableDefinition): string {
  */
 export async function completePartitions(
   store: RestoredStore,
-  tables: Tables,
+  { tables }: RestorePlan,
   fillsMissing: boolean,
+  onNotice?: (text: string) => void,
 ): Promise<PartitionedTable[]> {
   const incomplete: PartitionedTable[] = [];
   for (const table of tables.values()) {
-    if (table.missing.length === 0) continue;
-    const { definition, layout, schema } = table;
-    const missing = await store.transact(async (tx) => {
-      const [stored] = await transferOf(tx).listTables({ key: layout.table });
-      const present = stored?.partitions?.map(({ key }) => key) ?? [];
-      const absent = table.missing.filter((number) => !present.includes(layout.keys[number]!));
-      const copy = layout.isCopied && present.length > 0 ? await tx.read(present[0]!) : undefined;
-      if (copy === undefined && !fillsMissing) return absent;
-      const options = { mode: "replace", definition, isRestore: true } as const;
-      for (const number of absent)
-        await loadRows(tx, layout.keys[number]!, copy ?? emptyBatchOf(schema), options);
-      return [];
-    });
+    const missing = table.missing.length === 0 ? [] : await fillPartitions(store, table, fillsMissing);
     if (missing.length > 0) incomplete.push({ ...table, missing });
   }
+  for (const table of tables.values()) {
+    const { layout, partitioning } = table;
+    if (isSamePartitioning(layout.partitioning, partitioning)) continue;
+    if (!(await repartition(store, table))) {
+      const [now, latest] = [layout.partitioning, partitioning].map(describePartitioning);
+      onNotice?.(`${JSON.stringify(layout.table)} is ${now}, although its latest definition is ${latest}`);
+    }
+  }
   return incomplete;
+}
+
+/** The table is too large (PT-10), it or a child lacks partitions, or a reference is broken. */
+const NOT_CONVERTED = new Set<unknown>([
+  "KHONSU_INVALID_OPTION",
+  "KHONSU_STORAGE_CORRUPT",
+  "KHONSU_SCHEMA_MISMATCH",
+]);
+
+/** @returns false if the table cannot be converted at present */
+async function repartition(store: RestoredStore, { layout, partitioning }: TablePlan): Promise<boolean> {
+  const options = { partitionBy: partitioning?.by ?? null, partitions: partitioning?.count };
+  try {
+    await store.transact((tx) => tx.alterTable(layout.table, options));
+    return true;
+  } catch (error) {
+    if (NOT_CONVERTED.has(codeOf(error))) return false;
+    throw error;
+  }
+}
+
+/** @returns the partitions that are still missing */
+function fillPartitions(
+  store: RestoredStore,
+  table: PartitionedTable,
+  fillsMissing: boolean,
+): Promise<number[]> {
+  const { definition, layout, schema } = table;
+  return store.transact(async (tx) => {
+    const [stored] = await transferOf(tx).listTables({ key: layout.table });
+    const present = stored?.partitions?.map(({ key }) => key) ?? [];
+    const absent = table.missing.filter((number) => !present.includes(layout.keys[number]!));
+    const copy = layout.isCopied && present.length > 0 ? await tx.read(present[0]!) : undefined;
+    if (copy === undefined && !fillsMissing) return absent;
+    const options = { mode: "replace", definition, isRestore: true } as const;
+    for (const number of absent)
+      await loadRows(tx, layout.keys[number]!, copy ?? emptyBatchOf(schema), options);
+    return [];
+  });
 }
 
 /** @param remedy how the caller lets a restore create them without rows @internal */

@@ -21,12 +21,26 @@ import {
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { ALL_STORED, type BackupManifest, type BackupProgress } from "./backup-frames.ts";
-import { type BackupValue, groupForRestore, readValues } from "./backup-values.ts";
+import {
+  type BackupValue,
+  groupForRestore,
+  readValues,
+  type SmallValue,
+  wholeValue,
+} from "./backup-values.ts";
 import { jobTablesLast } from "./job-tables-last.ts";
-import type { PartitionedTable } from "./partitioned-tables.ts";
 import { surveyBackup } from "./read-backup.ts";
-import { completePartitions, incompleteTables, markersFirst, restoreMarker } from "./restore-partitions.ts";
-import { keepMarks, verifyRestore } from "./restore-rules.ts";
+import { type PlanOptions, planRestore, type RestorePlan, setAside } from "./reconcile/restore-plan.ts";
+import {
+  completePartitions,
+  conversionOf,
+  incompleteTables,
+  markersFirst,
+  restoreMarker,
+  StagedPartitions,
+  stageKept,
+} from "./restore-partitions.ts";
+import { keepMarks, type RestoredStore, verifyRestore } from "./restore-rules.ts";
 
 export interface RestoreOptions {
   /**
@@ -36,6 +50,11 @@ export interface RestoreOptions {
   readonly resume?: boolean | undefined;
   /** Whether the partitions that a rescued backup lacks are created without rows. Default: false. */
   readonly fillMissing?: boolean | undefined;
+  /**
+   * Whether the rows of a rescued backup that do not fit the definition of their partitioned table go to a
+   * new table, whose name ends in `_rescued`. Default: false, which refuses such a backup.
+   */
+  readonly setAside?: boolean | undefined;
   /** The number of keys in one transaction. At least 1. Default 200. */
   readonly keysPerTransaction?: number | undefined;
   /** The number of concurrent transactions. At least 1. Default 4. */
@@ -46,8 +65,9 @@ export interface RestoreOptions {
 /**
  * Restores a backup. No other client may write meanwhile.
  *
- * @param open starts reading the backup from the beginning; called twice, and once more if it has jobs
+ * @param open starts reading the backup from the beginning; called at least twice
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
+ * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`: nothing was written, since partitions do not fit each other
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`: all keys were written, and some rows lack their parents
  * @throws KhonsuError `KHONSU_STORAGE_CORRUPT`: all keys were written, and some tables lack partitions
  * @throws any other error: some keys may have been written; retry with `resume`
@@ -59,6 +79,18 @@ export async function restore(
 ): Promise<BackupManifest> {
   const { manifest, partitioned } = await surveyBackup(open());
   if (options.resume !== true) await assertEmpty(session);
+  const planning: PlanOptions = {
+    store: {
+      transact: (body) => session.transact(body),
+      upload: (key, batches, { mode }) => session.upload(key, batches, { inlineBytes: 0, mode }),
+    },
+    read: () => readValues(open()),
+    replaces: true,
+    setsAside: options.setAside === true,
+    remedy: "setAside and fillMissing",
+  };
+  const plan = await planRestore(partitioned, planning);
+  await setAside(plan, planning);
   const { keysPerTransaction = 200, transactionsMax = 4, onProgress } = options;
   let [keys, bytes] = [0, 0];
   const writing = new Set<Promise<unknown>>();
@@ -66,9 +98,9 @@ export async function restore(
   const onEntry = (size: number) => (bytes += size);
   const values = jobTablesLast((isFirstPass) => readValues(open(), isFirstPass ? { onEntry } : {}));
   const declared = await restoreValues(values, {
-    store: { upload: (key, batches, { mode }) => session.upload(key, batches, { inlineBytes: 0, mode }) },
+    store: planning.store,
     keysMax: keysPerTransaction,
-    partitioned,
+    plan,
     howToWrite,
     async commit({ rows, write, isAwaited }) {
       const transact = async (): Promise<void> => {
@@ -88,7 +120,7 @@ export async function restore(
   });
   await Promise.all(writing);
   if (failures.length > 0) throw failures[0];
-  const incomplete = await completePartitions(session, partitioned, options.fillMissing === true);
+  const incomplete = await completePartitions(session, plan, options.fillMissing === true);
   if (incomplete.length > 0) throw incompleteTables(incomplete, "resume this one with fillMissing");
   await verifyRestore(session, declared);
   return manifest;
@@ -112,11 +144,11 @@ async function assertEmpty(session: ClusterSession): Promise<void> {
 
 /** How the transactions of a restore are committed. `khonsu restore` records its progress in them. */
 export interface RestoreTarget {
-  readonly store: UploadingStore;
+  readonly store: RestoredStore & UploadingStore;
   /** The maximum number of keys in one transaction. */
   readonly keysMax: number;
-  /** The partitioned tables of the backup. */
-  readonly partitioned: ReadonlyMap<string, PartitionedTable>;
+  /** For the partitioned tables of the backup. */
+  readonly plan: RestorePlan;
   howToWrite(definition: TableDefinition | undefined): LoadOptions;
   /** Whether an earlier run has committed the next part, which then needs no upload. */
   isNextPartDone?(): boolean;
@@ -146,13 +178,16 @@ export async function restoreValues(
     ...target.howToWrite(definition),
     isRestore: true,
   });
-  for await (const part of groupForRestore(markersFirst(values, target.partitioned), target.keysMax)) {
+  const { plan } = target;
+  for await (const part of groupForRestore(markersFirst(values, plan), target.keysMax)) {
+    const isDone = target.isNextPartDone?.() === true;
     for (const { key, definition } of [part].flat()) if (definition !== undefined) declared.add(key);
     if (Array.isArray(part)) {
       const rows = new Map(part.map(({ key, batch }) => [key, batch.numRows]));
+      const written = isDone ? [] : (await Promise.all(part.map((value) => converted(plan, value)))).flat();
       const write = async (tx: TransactionContext): Promise<void> => {
-        await Promise.all(part.map(({ key, definition }) => keepMarks(tx, key, definition)));
-        for (const { key, batch, definition } of part)
+        await Promise.all(written.map(({ key, definition }) => keepMarks(tx, key, definition)));
+        for (const { key, batch, definition } of written)
           await (key === SEQUENCES
             ? restoreMarks(tx, batch)
             : loadRows(tx, key, batch, optionsFor(definition)));
@@ -162,17 +197,29 @@ export async function restoreValues(
     }
     const { key, definition } = part;
     const options = optionsFor(definition);
+    await using partitions = new StagedPartitions(target.store);
     if (part.kind === "marker") {
-      const write = (tx: TransactionContext) => restoreMarker(tx, part.table, options);
+      const table = plan.tables.get(key)!;
+      const isKept = isDone || plan.unchanged.has(key);
+      if (!isKept) await stageKept(target.store, table, partitions);
+      const write = async (tx: TransactionContext) =>
+        isKept ? undefined : restoreMarker(tx, table, partitions, options);
       await target.commit({ rows: new Map([[key, 0]]), write, isAwaited: true });
+      continue;
+    }
+    const convert = conversionOf(plan, key);
+    if (convert !== undefined) {
+      const rows = await wholeValue(part);
+      if (!isDone) await partitions.add(await convert(rows));
+      const ofPartitions = optionsFor(plan.tables.get(tableOfKey(key))!.definition);
+      const write = (tx: TransactionContext) => partitions.writeIn(tx, ofPartitions);
+      await target.commit({ rows: new Map([[key, rows.numRows]]), write, isAwaited: true });
       continue;
     }
     const { batches } = part;
     // The marks are compared with the stored ones, so they stay in memory.
     const store = key === SEQUENCES ? {} : target.store;
-    const staged = target.isNextPartDone?.()
-      ? undefined
-      : await stageRows(store, key, batches, undefined, options.mode);
+    const staged = isDone ? undefined : await stageRows(store, key, batches, undefined, options.mode);
     let count = staged?.numRows ?? 0;
     if (staged === undefined) for await (const { numRows } of batches) count += numRows;
     const write = async (tx: TransactionContext): Promise<void> => {
@@ -184,6 +231,14 @@ export async function restoreValues(
       .finally(() => staged?.drop());
   }
   return declared;
+}
+
+/** The value itself, or the partitions that are written in its place. */
+async function converted(plan: RestorePlan, value: SmallValue): Promise<SmallValue[]> {
+  const partitions = await conversionOf(plan, value.key)?.(value.batch);
+  if (partitions === undefined) return [value];
+  const { definition } = plan.tables.get(tableOfKey(value.key))!;
+  return Array.from(partitions, ([key, batch]) => ({ ...value, key, batch, definition }));
 }
 
 /**

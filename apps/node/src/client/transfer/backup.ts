@@ -9,8 +9,11 @@ import {
   lacksRows,
   missingPartitionsText,
   type PartitionedTable,
+  type PlanOptions,
   partitionedTables,
+  planRestore,
   restoreValues,
+  setAside,
   tablesToBackUp,
   verifyRestore,
 } from "@khonsu/cluster/internal";
@@ -81,17 +84,39 @@ function rowCounter(): (key: string, rows: number) => number {
   };
 }
 
-/** @throws FileError, before anything is written, if the file is damaged; otherwise as `importParts` */
+interface RestoreOptions {
+  readonly exists: "fail" | "replace";
+  readonly restart?: true;
+  readonly fillMissing?: true;
+  readonly setAside?: true;
+  /** Receives a sentence for each table that is not restored as it is in the backup. */
+  readonly onNotice?: (text: string) => void;
+}
+
+/**
+ * @throws FileError if the file is damaged, and KhonsuError `KHONSU_SCHEMA_MISMATCH` if partitions do not
+ * fit each other, both before anything is written; otherwise as `importParts`
+ */
 export async function restore(
   store: StoreClient,
   path: string,
-  options: { readonly exists: "fail" | "replace"; readonly restart?: true; readonly fillMissing?: true },
+  options: RestoreOptions,
   progress: Progress,
 ): Promise<Imported> {
   const { manifest, partitioned } = await checkBackup(path);
   const { digest, bytes, snapshot } = manifest;
+  const planning: PlanOptions = {
+    store,
+    read: () => readBackup(path, manifest, () => {}),
+    replaces: options.exists === "replace",
+    setsAside: options.setAside === true,
+    remedy: "--set-aside --fill-missing",
+    onNotice: options.onNotice,
+  };
+  const plan = await planRestore(partitioned, planning);
   // Earlier releases split a backup into different parts, so their progress records must not match.
-  const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-tables`;
+  const parts = plan.isMixed ? "mixed" : "tables";
+  const source = `${digest.toString(36)}-${bytes.toString(36)}-${snapshot.toString(36)}-${parts}`;
   const run = new Import(store, source, {
     ...options,
     prefix: "",
@@ -114,13 +139,14 @@ export async function restore(
   let incomplete: readonly PartitionedTable[];
   try {
     await run.begin();
+    await setAside(plan, planning);
     const values = jobTablesLast((isFirstPass) =>
       readBackup(path, manifest, isFirstPass ? onEntry : () => {}),
     );
     declared = await restoreValues(values, {
       store,
       keysMax: PART_KEYS,
-      partitioned,
+      plan,
       howToWrite: (definition) =>
         options.exists === "replace"
           ? { mode: "replace", definition }
@@ -128,7 +154,7 @@ export async function restore(
       isNextPartDone: () => run.isNextPartDone,
       commit: ({ rows, write }) => run.addWhole(byTable(rows), write),
     });
-    incomplete = await completePartitions(store, partitioned, options.fillMissing === true);
+    incomplete = await completePartitions(store, plan, options.fillMissing === true, options.onNotice);
     await run.end();
   } catch (error) {
     throw run.explain(error);
