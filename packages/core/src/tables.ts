@@ -77,7 +77,7 @@ export {
 } from "./row-codec/partitioning.ts";
 export { haveSameValues } from "./row-codec/recode.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
-export { columnsOfCondition, NO_RULES, rulesIfAny, withColumns } from "./row-codec/rules.ts";
+export { columnsOfCondition, hasSetNull, NO_RULES, rulesIfAny, withColumns } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
@@ -92,6 +92,7 @@ export {
   type EncodedChange,
   encodeTableChange,
   isAlteration,
+  isChangeWithSetNull,
   isStrictChange,
 } from "./table/change-codec.ts";
 export { conformWhole, isOwnStep } from "./table/conform.ts";
@@ -103,6 +104,7 @@ export {
   isGuarded,
   isGuardedText,
   isTextWithPartitioning,
+  isTextWithSetNull,
   type TableDefinition,
 } from "./table/definition.ts";
 export {

@@ -71,7 +71,7 @@ test.for(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
         ? `DELETE FROM t WHERE id % 2 = ${random.below(2)}`
         : generateInsert(random);
       history.push(text);
-      const actual = await run(text).catch((error: Error) =>
+      const actual = await run(text).catch((error: Error & { readonly code?: string }) =>
         error.code === "KHONSU_CONSTRAINT_VIOLATED" ? "violation" : error,
       );
       expect(actual, history.join(";\n")).toEqual(countOf(text));

@@ -3,6 +3,7 @@ import { createdAt, date, decimal, Khonsu, list, rowType, serial, uuid, withDefa
 import { Binary, Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { type SqlCall, sql } from "../src/index.ts";
+import { referenceText } from "../src/internal.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { ask, db, run, session } = await fixture();
@@ -343,4 +344,27 @@ test("a clause that would be ignored is refused", async () => {
     "alter table clauses add foreign key (n) references clauses on delete restrict on delete cascade";
   expect(await codeOf(twice)).toBe("KHONSU_SQL_INVALID");
   expect(await ask("from clauses")).toBe("7,1");
+});
+
+test("SET NULL takes the columns that it sets", async () => {
+  await ask("create table members (tenant int, id int, primary key (tenant, id))");
+  const create = (
+    list: string,
+  ) => `create table tickets (tenant int, id int, assignee int, primary key (tenant, id),
+    foreign key (tenant, assignee) references members on delete set null ${list} on update cascade)`;
+  expect(await codeOf(create("(id)"))).toBe("KHONSU_SQL_INVALID");
+  for (const list of ["", "(tenant)"]) expect(await codeOf(create(list))).toBe("KHONSU_SCHEMA_MISMATCH");
+  await script(`${create("(Assignee)")};
+    insert into members values (1, 7), (2, 7);
+    insert into tickets values (1, 1, 7), (2, 1, 7);
+    alter table tickets rename assignee to owner;
+    alter table tickets rename constraint tickets_tenant_assignee_fkey to owned;
+    alter table tickets rename to tasks;
+    delete from members where tenant = 1;
+    update members set tenant = 3, id = 8`);
+  expect(await ask("from tasks order by tenant")).toBe("1,1,null; 3,1,8");
+  const [reference] = (await db.transact((tx) => tx.describeTable("tasks")))!.rules!.references;
+  expect(referenceText(reference!)).toContain("ON DELETE SET NULL (owner) ON UPDATE CASCADE");
+  const tasks = (await session.tables()).find(({ name }) => name === "tasks");
+  expect(tasks?.foreignKeys).toMatchObject([{ name: "owned", onDelete: "set null", setNull: ["owner"] }]);
 });

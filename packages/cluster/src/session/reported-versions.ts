@@ -74,7 +74,7 @@ export async function versionOfOwner(
   }
 }
 
-/** The error if a shard of the table is below `GUARDS_VERSION`. */
+/** The error if a shard of the table is below the version that its rules or partitions need. */
 export function needsUpgrade(table: string): ClusterError {
   const why = "first upgrade all nodes of the cluster, which have to be reachable once";
   const message = `Cannot change the rules or partitions of ${JSON.stringify(table)}: ${why}`;

@@ -84,5 +84,8 @@ export const GUARDS_VERSION = EARLIER_COMMITS_VERSION;
 /** A watch may ask for the partitions of the tables in its range (PT-15). */
 export const WATCHED_PARTITIONS_VERSION = EARLIER_COMMITS_VERSION;
 
+/** The feature version from which a reference may set only some of its columns to null (TB-24). */
+export const SET_NULL_VERSION = 9;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = EARLIER_COMMITS_VERSION;
+export const LATEST_VERSION = SET_NULL_VERSION;

@@ -5,7 +5,7 @@
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { isStrictChange, RowList } from "@khonsu/core/tables";
+import { isChangeWithSetNull, isStrictChange, isTextWithSetNull, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import {
   GUARDS_VERSION,
@@ -16,6 +16,7 @@ import {
   PARTIAL_RECORDS_VERSION,
   RECORDS_VERSION,
   ROWS_VERSION,
+  SET_NULL_VERSION,
   SHORT_SCHEMA_VERSION,
   TABLES_VERSION,
 } from "./feature-versions.ts";
@@ -164,6 +165,7 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { applyMs, guards, writes } = transaction;
+  if (writes.some(definesSetNull)) return SET_NULL_VERSION;
   if ((guards ?? applyMs) !== undefined) return GUARDS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
   if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
@@ -178,6 +180,14 @@ export function hasRows({ operation }: Write, test: (bytes: Uint8Array) => boole
   return (
     operation.kind === "rows" &&
     operation.steps.some(({ deleted, put }) => (put && test(put)) || (deleted && test(deleted)))
+  );
+}
+
+function definesSetNull({ definition, operation }: Write): boolean {
+  if (isTextWithSetNull(definition)) return true;
+  return (
+    operation.kind === "merge" &&
+    operation.steps.some(({ change }) => change !== undefined && isChangeWithSetNull(change))
   );
 }
 

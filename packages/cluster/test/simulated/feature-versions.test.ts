@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { reportedVersion } from "../../src/session/reported-versions.ts";
-import { MIXED_ROWS_VERSION } from "../../src/shard/feature-versions.ts";
+import { GUARDS_VERSION, MIXED_ROWS_VERSION, SET_NULL_VERSION } from "../../src/shard/feature-versions.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
 /** A key that the first split of a single shard moves. */
@@ -123,4 +123,25 @@ test("a connected client learns that its shard has begun to take rows of mixed t
       expect(await versionAfterWrite()).toBe(MIXED_ROWS_VERSION);
     },
   );
+});
+
+test("TB-19: a reference with setNull waits for all nodes, and other references do not", () => {
+  let oldest: number = GUARDS_VERSION;
+  const featureVersionOf = (node: number) => (node === 3 ? oldest : SET_NULL_VERSION);
+  return inCluster({ shards: 1, featureVersionOf }, async (cluster) => {
+    const define = (table: string, setNull?: readonly ["parent"]) => {
+      const up = { on: ["team", "parent"], table, onDelete: setNull && "set null", setNull } as const;
+      const columns = { team: new Int32(), id: new Int32(), parent: optional(new Int32()) };
+      const type = rowType(columns, { key: ["team", "id"], references: { up } });
+      const session = cluster.node(1).session();
+      return cluster.runtime.settle(session.transact((tx) => tx.defineTable(table, type)));
+    };
+    await define("plain");
+    await expect(define("tree", ["parent"])).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
+    expect(versionOf(cluster, 0)).toBe(GUARDS_VERSION);
+    oldest = SET_NULL_VERSION;
+    await restart(cluster, 3);
+    await define("tree", ["parent"]);
+    expect(versionOf(cluster, 0)).toBe(SET_NULL_VERSION);
+  });
 });

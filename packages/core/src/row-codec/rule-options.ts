@@ -80,7 +80,7 @@ function isRuleValue(value: unknown, depth: number): value is RuleValue {
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` */
 export function referenceOf(name: string, given: ReferenceOptions): Reference {
   const refuse = (why: string) => invalid("reference", name, why);
-  const known = ["on", "table", "to", "onDelete", "onUpdate", "deferred"];
+  const known = ["on", "table", "to", "onDelete", "setNull", "onUpdate", "deferred"];
   refuseUnknownOptions(`the reference ${JSON.stringify(name)}`, given, known);
   const { on, table, to = [], onDelete = "restrict", onUpdate = "restrict", deferred = false } = given;
   if (name === "" || !areColumns(on) || on.length === 0 || typeof table !== "string")
@@ -91,7 +91,13 @@ export function referenceOf(name: string, given: ReferenceOptions): Reference {
     throw refuse('onDelete must be "restrict", "cascade" or "set null"');
   if (!["restrict", "cascade"].includes(onUpdate)) throw refuse('onUpdate must be "restrict" or "cascade"');
   if (typeof deferred !== "boolean") throw refuse("deferred must be true or false");
-  return { name, on: [...on], table, to: [...to], onDelete, onUpdate, deferred };
+  const { setNull = on } = given;
+  if (given.setNull !== undefined && onDelete !== "set null")
+    throw refuse('setNull needs onDelete: "set null"');
+  if (!areColumns(setNull) || setNull.length === 0 || !setNull.every((column) => on.includes(column)))
+    throw refuse("setNull must list distinct columns of on");
+  const some = setNull.length < on.length && { setNull: on.filter((column) => setNull.includes(column)) };
+  return { name, on: [...on], table, to: [...to], onDelete, ...some, onUpdate, deferred };
 }
 
 function areColumns(given: unknown): given is string[] {

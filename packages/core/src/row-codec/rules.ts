@@ -56,6 +56,8 @@ export interface ReferenceOptions<N extends string = string> {
   readonly to?: readonly string[] | undefined;
   /** What the deletion of a parent does to the rows that refer to it. Default: "restrict". */
   readonly onDelete?: "restrict" | "cascade" | "set null" | undefined;
+  /** The columns of `on` that "set null" sets to null. The others keep their values. Default: all. */
+  readonly setNull?: readonly N[] | undefined;
   /** What a change of the referenced value does to them. Default: "restrict". */
   readonly onUpdate?: "restrict" | "cascade" | undefined;
   /** Whether SQL verifies the reference at the commit instead of after each statement. Default: false. */
@@ -90,6 +92,8 @@ export interface Reference {
   /** Empty for the primary key until the reference is defined. */
   readonly to: readonly string[];
   readonly onDelete: "restrict" | "cascade" | "set null";
+  /** Absent unless "set null" sets only some columns of `on`. They are in its order. */
+  readonly setNull?: readonly string[] | undefined;
   readonly onUpdate: "restrict" | "cascade";
   readonly deferred: boolean;
 }
@@ -116,6 +120,11 @@ export const NO_RULES: TableRules = { defaults: [], references: [], checks: [], 
 export function rulesIfAny(rules: TableRules): TableRules | undefined {
   const { defaults, references, checks, referrers } = rules;
   return defaults.length + references.length + checks.length + referrers.length === 0 ? undefined : rules;
+}
+
+/** Whether a reference has `setNull`, which needs a later format than other rules. @internal */
+export function hasSetNull(rules: TableRules | undefined): boolean {
+  return rules?.references.some(({ setNull }) => setNull !== undefined) === true;
 }
 
 /** A condition with each column replaced by the result of `rename`. */

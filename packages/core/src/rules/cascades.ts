@@ -8,6 +8,7 @@ import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { HEAP_BYTES } from "../row-api/heap-use.ts";
+import type { Reference } from "../row-codec/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { each, type Flow, wait } from "./flow.ts";
 import { childrenOf, type Obligations, referencesTo } from "./references.ts";
@@ -91,10 +92,17 @@ function effectsOf(
       now === "deleted" ? reference.onDelete : now === "replaced" ? "restrict" : reference.onUpdate;
     const identity = identityOf(value);
     if (action === "restrict" || followed.has(identity)) restricted.push(value);
-    else moved.set(identity, { value, next: now === "deleted" && action === "cascade" ? undefined : next });
+    else moved.set(identity, { value, next: now === "deleted" ? afterDeletion(reference, value) : next });
     followed.add(identity);
   }
   return { moved, restricted };
+}
+
+/** The value that the children of a deleted parent get. Undefined deletes them. */
+function afterDeletion({ on, onDelete, setNull = on }: Reference, value: CellRow): CellRow | undefined {
+  return onDelete === "cascade"
+    ? undefined
+    : value.map((cell, i) => (setNull.includes(on[i]!) ? null : cell));
 }
 
 function moveOf(child: RuledTable, bound: BoundReference, old: CellRow, { next }: ValueMove): RowMove {

@@ -333,7 +333,11 @@ function withRenamedColumns(rules: TableRules, nameOf: (column: string) => strin
   return {
     ...rules,
     defaults: rules.defaults.map((each) => ({ ...each, column: nameOf(each.column) })),
-    references: rules.references.map((each) => ({ ...each, on: each.on.map(nameOf) })),
+    references: rules.references.map((each) => ({
+      ...each,
+      on: each.on.map(nameOf),
+      ...(each.setNull && { setNull: each.setNull.map(nameOf) }),
+    })),
     checks: rules.checks.map(({ name, condition }) => ({ name, condition: withColumns(condition, nameOf) })),
   };
 }

@@ -227,15 +227,18 @@ export class RuledTable {
   }
 
   #bind(reference: Reference): BoundReference {
-    const { name, on, onDelete } = reference;
+    const { name, on, onDelete, setNull = on } = reference;
     const refuse = (why: string) =>
       definitionRefusal(this.name, `the reference ${JSON.stringify(name)} ${why}`);
     const positions = this.#positionsOf(on);
     for (const [i, column] of on.entries()) {
       const field: Field | undefined = this.schema.fields[positions[i]!];
       if (field === undefined) throw refuse(`needs the column ${JSON.stringify(column)}`);
-      if (onDelete === "set null" && (!field.nullable || this.definition.key.includes(column)))
-        throw refuse(`sets ${JSON.stringify(column)} to null, so that column must be optional`);
+      const isRequired = !field.nullable || this.definition.key.includes(column);
+      if (onDelete === "set null" && isRequired && setNull.includes(column)) {
+        const other = on.length > 1 ? ", or be left out of the columns to set" : "";
+        throw refuse(`sets ${JSON.stringify(column)} to null, so that column must be optional${other}`);
+      }
     }
     const index = this.indexes.findIndex((layout) => beginsWith(layout, positions));
     if (index < 0) throw refuse(`needs an index that begins with (${on.join(", ")})`);

@@ -27,6 +27,11 @@ export function isStrictChange(change: string): boolean {
   return change.includes('"isStrict":true');
 }
 
+/** Like `hasSetNull`, for an encoded change. Never throws. @internal */
+export function isChangeWithSetNull(change: string): boolean {
+  return change.includes('"setNull":[');
+}
+
 /** Whether an encoded change is one of `alterTable`. Never throws. @internal */
 export function isAlteration(change: string): boolean {
   return change.includes('"kind":"alter"');

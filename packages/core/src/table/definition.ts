@@ -6,7 +6,7 @@ import { tableOfKey } from "../partition-key.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { isPartitionCount, type Partitioning } from "../row-codec/partitioning.ts";
 import { normalRules } from "../row-codec/rule-options.ts";
-import type { TableRules } from "../row-codec/rules.ts";
+import { hasSetNull, type TableRules } from "../row-codec/rules.ts";
 
 export interface IndexDefinition {
   readonly name: string;
@@ -32,6 +32,8 @@ export interface TableDefinition {
 const FORMAT = 1;
 /** Only a table with rules or partitions has this format, so that released clients can use all others. */
 const RULES_FORMAT = 2;
+/** Only a table with a reference that sets some of its columns to null has this one. */
+const SET_NULL_FORMAT = 3;
 
 /** The definition as text, for storages, logs and backups. Equal definitions give equal text. @internal */
 export const encodeDefinition: (definition: TableDefinition) => string = memoize((definition) => {
@@ -42,7 +44,7 @@ export const encodeDefinition: (definition: TableDefinition) => string = memoize
     by: definition.partitioning.by,
     count: definition.partitioning.count,
   };
-  const format = (rules ?? partitioning) === undefined ? FORMAT : RULES_FORMAT;
+  const format = hasSetNull(rules) ? SET_NULL_FORMAT : isGuarded(definition) ? RULES_FORMAT : FORMAT;
   return JSON.stringify({ format, partitioning, key, indexes, retiredColumns, retiredIndexes, rules });
 });
 
@@ -52,7 +54,7 @@ export const encodeDefinition: (definition: TableDefinition) => string = memoize
  */
 export function decodeDefinition(text: string): TableDefinition {
   const { format, partitioning, key, indexes, retiredColumns, retiredIndexes, rules } = parseObject(text);
-  const isKnown = format === FORMAT || format === RULES_FORMAT;
+  const isKnown = format === FORMAT || format === RULES_FORMAT || format === SET_NULL_FORMAT;
   if (typeof format === "number" && !isKnown) {
     throw new KhonsuError("KHONSU_STORAGE_FORMAT", `Cannot read a table definition of format ${format}`);
   }
@@ -80,16 +82,21 @@ export function isGuarded(definition: TableDefinition | undefined): boolean {
 
 /** Whether an encoded definition is that of a marker or a partition. Never throws. @internal */
 export function isTextWithPartitioning(text: string | undefined): text is string {
-  return text?.startsWith(PARTITIONING_PREFIX) === true;
+  return text !== undefined && isGuardedText(text) && text.startsWith('"partitioning":', RULES_PREFIX.length);
 }
 
 /** Like `isGuarded`, for an encoded definition. Never throws. @internal */
 export function isGuardedText(text: string): boolean {
-  return text.startsWith(RULES_PREFIX);
+  return text.startsWith(RULES_PREFIX) || isTextWithSetNull(text);
+}
+
+/** Like `hasSetNull`, for an encoded definition. Never throws. @internal */
+export function isTextWithSetNull(text: string | undefined): boolean {
+  return text?.startsWith(SET_NULL_PREFIX) === true;
 }
 
 const RULES_PREFIX = `{"format":${RULES_FORMAT},`;
-const PARTITIONING_PREFIX = `${RULES_PREFIX}"partitioning":`;
+const SET_NULL_PREFIX = `{"format":${SET_NULL_FORMAT},`;
 
 /** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` unless the parsed JSON has the form of `TableRules` */
 export function decodeRules(parsed: unknown): TableRules {

@@ -25,6 +25,8 @@ export interface ForeignKey {
   /** Undefined for the primary key. */
   readonly to: readonly string[] | undefined;
   readonly onDelete: "restrict" | "cascade" | "set null";
+  /** The columns after SET NULL; undefined for all. */
+  readonly setNull: readonly string[] | undefined;
   readonly onUpdate: "restrict" | "cascade";
   readonly isDeferred: boolean;
 }

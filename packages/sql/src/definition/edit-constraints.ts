@@ -52,9 +52,13 @@ async function addReference(edit: TableEdit, given: ForeignKey): Promise<void> {
   const to =
     given.to?.map((name) => (parent ? columnNamed(parent, name) : edit.column(name).field.name)) ?? [];
   const on = edit.namesOf(given.on);
+  const setNull = given.setNull && [...new Set(edit.namesOf(given.setNull))];
+  const other = setNull?.find((column) => !on.includes(column));
+  if (other !== undefined)
+    throw invalid(`The column ${JSON.stringify(other)} of SET NULL is not part of the foreign key`);
   const { onDelete, onUpdate, isDeferred: deferred } = given;
   const name = edit.newName(given.name, on, "fkey");
-  edit.references = [...edit.references, { name, on, table, to, onDelete, onUpdate, deferred }];
+  edit.references = [...edit.references, { name, on, table, to, onDelete, setNull, onUpdate, deferred }];
 }
 
 export async function dropConstraint(

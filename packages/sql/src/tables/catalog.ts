@@ -63,6 +63,8 @@ export interface SqlForeignKey {
     readonly columns: readonly string[];
   };
   readonly onDelete: "restrict" | "cascade" | "set null";
+  /** Absent unless "set null" sets only some of the columns. */
+  readonly setNull?: readonly string[] | undefined;
   readonly onUpdate: "restrict" | "cascade";
 }
 
@@ -72,10 +74,17 @@ export function areSameColumns(a: readonly string[], b: readonly string[]): bool
 }
 
 export function foreignKeysOf({ rules }: ListedTable, all: readonly ListedTable[]): readonly SqlForeignKey[] {
-  return rules.references.map(({ name, on, table, to, onDelete, onUpdate }) => {
+  return rules.references.map(({ name, on, table, to, onDelete, setNull, onUpdate }) => {
     const parent = all.find(({ key }) => key === table);
     const index = parent?.indexes.find((each) => each.unique && areSameColumns(each.on, to));
     const keyName = index?.name || keyNameOf(table, parent?.schema ?? new Schema([]));
-    return { name, columns: on, parent: { ...nameOf(table), keyName, columns: to }, onDelete, onUpdate };
+    return {
+      name,
+      columns: on,
+      parent: { ...nameOf(table), keyName, columns: to },
+      onDelete,
+      ...(setNull && { setNull }),
+      onUpdate,
+    };
   });
 }

@@ -39,10 +39,11 @@ export function defaultText(
   }
 }
 
-export function referenceText({ on, table, to, onDelete, onUpdate, deferred }: Reference): string {
+export function referenceText({ on, table, to, onDelete, setNull, onUpdate, deferred }: Reference): string {
   const clauses = [
     `(${on.map(nameText).join(", ")}) REFERENCES ${tableText(table)} (${to.map(nameText).join(", ")})`,
     onDelete !== "restrict" && `ON DELETE ${onDelete.toUpperCase()}`,
+    setNull && `(${setNull.map(nameText).join(", ")})`,
     onUpdate !== "restrict" && `ON UPDATE ${onUpdate.toUpperCase()}`,
     deferred && "DEFERRABLE INITIALLY DEFERRED",
   ];

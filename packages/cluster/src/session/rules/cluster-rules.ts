@@ -8,6 +8,7 @@ import {
   encodeDefinition,
   encodeQuery,
   type HeapGuard,
+  hasSetNull,
   type IndexRange,
   layoutOf,
   type OwnCommit,
@@ -27,7 +28,7 @@ import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
 import { chunksOf } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
-import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
+import { GUARDS_VERSION, SET_NULL_VERSION } from "../../shard/feature-versions.ts";
 import { hashOfRules } from "../../shard/tables/rule-guards.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
@@ -204,6 +205,7 @@ export class ClusterRuleStore implements StoredTables {
     options: WriteOptions | undefined,
   ): Promise<void> {
     if (definition !== undefined) await requireDefinitions(this.#state, name);
+    if (hasSetNull(definition?.rules)) await this.#requireVersion(name, SET_NULL_VERSION);
     const { layouts } = this.#state.host.known;
     if (layoutOf(name, definition) !== undefined && !layouts.has(name))
       layouts.set(name, { layout: undefined, isConfirmed: true });
@@ -212,17 +214,22 @@ export class ClusterRuleStore implements StoredTables {
   }
 
   async changeDefinition(name: string, change: TableChange): Promise<void> {
+    if (hasSetNull(change.rules)) await this.#requireVersion(name, SET_NULL_VERSION);
     (await prepareDefinition(this.#state, name, change))();
   }
 
   async requireRules(name: string): Promise<void> {
-    if (!(await this.#state.tables.hasVersion(name, GUARDS_VERSION, true))) throw needsUpgrade(name);
+    await this.#requireVersion(name, GUARDS_VERSION);
     this.#guards.hasMetRules = true;
     this.#guardOf(name);
   }
 
   noteRefusal(name: string, error: unknown): unknown {
     return this.#state.tables.noteRefusal(name, error);
+  }
+
+  async #requireVersion(name: string, version: number): Promise<void> {
+    if (!(await this.#state.tables.hasVersion(name, version, true))) throw needsUpgrade(name);
   }
 
   #open(operation: TableOperation, { name, keyColumn, schema, definition }: RuledTable): TableAccess {

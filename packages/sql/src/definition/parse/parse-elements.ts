@@ -137,12 +137,16 @@ function parseReference(reader: TokenReader, name: string | undefined, on: reado
   };
   let onDelete: ForeignKey["onDelete"] = "restrict";
   let onUpdate: ForeignKey["onUpdate"] = "restrict";
+  let setNull: ForeignKey["setNull"];
   const events = new Set(["on delete", "on update"]);
   // A second action for the same event is a syntax error.
   const takeOnce = (event: string) => events.has(event) && reader.take(event) && events.delete(event);
   for (;;) {
-    if (takeOnce("on delete")) onDelete = reader.take("set null") ? "set null" : action();
-    else if (takeOnce("on update")) onUpdate = action();
+    if (takeOnce("on delete")) {
+      onDelete = reader.take("set null") ? "set null" : action();
+      if (onDelete === "set null" && reader.sees("("))
+        setNull = parseColumnList(reader, "SET NULL of an expression");
+    } else if (takeOnce("on update")) onUpdate = action();
     else
       return {
         kind: "reference",
@@ -151,6 +155,7 @@ function parseReference(reader: TokenReader, name: string | undefined, on: reado
         table,
         to,
         onDelete,
+        setNull,
         onUpdate,
         isDeferred: parseIsDeferred(reader),
       };

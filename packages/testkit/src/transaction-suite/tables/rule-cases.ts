@@ -183,6 +183,34 @@ export const RULE_CASES: Cases = {
     }
   },
 
+  "TB-24: a deletion sets only the listed columns to null, also after they are renamed": async (stores) => {
+    const Member = rowType({ team: new Int32(), id: new Int32() }, { key: ["team", "id"] });
+    const columns = { team: new Int32(), id: new Int32(), owner: optional(new Int32()) };
+    const owned = { on: ["team", "owner"], table: "members", onDelete: "set null" } as const;
+    const Task = rowType(columns, {
+      key: ["team", "id"],
+      references: { owned: { ...owned, setNull: ["owner"] } },
+    });
+    await run(stores, async (tx) => {
+      await tx.defineTable("members", Member);
+      await tx.defineTable("tasks", Task);
+      for (const team of [1, 2, 3]) {
+        await tx.table("members", Member).insert({ team, id: 7 });
+        await tx.table("tasks", Task).insert({ team, id: 1, owner: 7 });
+      }
+    });
+    await run(stores, (tx) => tx.table("members", Member).delete([1, 7]));
+    await run(stores, (tx) => tx.alterTable("tasks", { rename: { owner: "assignee" } }));
+    await run(stores, (tx) => tx.write("members", Member.toBatch([{ team: 2, id: 7 }])));
+    assert.deepEqual(await valuesIn(stores, "tasks", "team", "assignee"), [
+      [1, null],
+      [2, 7],
+      [3, null],
+    ]);
+    const described = await run(stores, (tx) => tx.describeTable("tasks"));
+    assert.deepEqual(described?.rules?.references[0]?.setNull, ["assignee"]);
+  },
+
   "TB-24: a cascade that fails changes nothing": async (stores) => {
     await openShows(stores, { onDelete: "set null" });
     await run(stores, async (tx) => {
