@@ -77,7 +77,14 @@ export {
 } from "./row-codec/partitioning.ts";
 export { haveSameValues } from "./row-codec/recode.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
-export { columnsOfCondition, hasSetNull, NO_RULES, rulesIfAny, withColumns } from "./row-codec/rules.ts";
+export {
+  columnsOfCondition,
+  hasSetNull,
+  NO_RULES,
+  rulesIfAny,
+  withColumns,
+  withReferringColumns,
+} from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";

@@ -127,6 +127,12 @@ export function hasSetNull(rules: TableRules | undefined): boolean {
   return rules?.references.some(({ setNull }) => setNull !== undefined) === true;
 }
 
+/** A reference with each of its own columns replaced by the result of `rename`. @internal */
+export function withReferringColumns(reference: Reference, rename: (column: string) => string): Reference {
+  const { on, setNull } = reference;
+  return { ...reference, on: on.map(rename), ...(setNull && { setNull: setNull.map(rename) }) };
+}
+
 /** A condition with each column replaced by the result of `rename`. */
 export function withColumns(
   condition: Check["condition"],

@@ -17,6 +17,7 @@ import {
   type Reference,
   type TableRules,
   withColumns,
+  withReferringColumns,
 } from "../row-codec/rules.ts";
 import type { IndexDefinition, TableDefinition } from "../table/definition.ts";
 import {
@@ -333,11 +334,7 @@ function withRenamedColumns(rules: TableRules, nameOf: (column: string) => strin
   return {
     ...rules,
     defaults: rules.defaults.map((each) => ({ ...each, column: nameOf(each.column) })),
-    references: rules.references.map((each) => ({
-      ...each,
-      on: each.on.map(nameOf),
-      ...(each.setNull && { setNull: each.setNull.map(nameOf) }),
-    })),
+    references: rules.references.map((each) => withReferringColumns(each, nameOf)),
     checks: rules.checks.map(({ name, condition }) => ({ name, condition: withColumns(condition, nameOf) })),
   };
 }

@@ -9,6 +9,7 @@ import {
   SQL_DEFAULT,
   type TableDefinition,
   withColumns,
+  withReferringColumns,
 } from "@khonsu/core/tables";
 import { renamedColumns } from "./renamed-columns.ts";
 import { compareForms, type DeclaredForm, Irreconcilable, ruleNames, type TableForm } from "./table-form.ts";
@@ -84,8 +85,9 @@ function withUnknownParts(
   const isKept = (name: string) => common.schema.names.includes(name) || !retiredColumns.includes(name);
   const unknown = <T extends { readonly name: string }>(all: readonly T[] = []) =>
     all.filter(({ name }) => !known.includes(name));
-  const withNames = <T extends { readonly on: readonly string[] }>(all: readonly T[]) =>
-    all.map((each) => ({ ...each, on: each.on.map(nameOf) })).filter(({ on }) => on.every(isKept));
+  const hasColumns = ({ on }: { readonly on: readonly string[] }) => on.every(isKept);
+  const indexes = unknown(own?.indexes).map((each) => ({ ...each, on: each.on.map(nameOf) }));
+  const references = unknown(own?.rules?.references).map((each) => withReferringColumns(each, nameOf));
   const defaults = (mayBeLater ? (own?.rules?.defaults ?? []) : [])
     .map((each) => ({ ...each, column: nameOf(each.column) }))
     .filter(({ column }) => isKept(column) && !rules.defaults.some((each) => each.column === column));
@@ -96,10 +98,10 @@ function withUnknownParts(
     kind: "define",
     schema: new Schema(schema.fields.filter(({ name }) => !common.schema.names.includes(name))),
     key,
-    indexes: withNames(unknown(own?.indexes)),
+    indexes: indexes.filter(hasColumns),
     rules: {
       defaults: [...rules.defaults, ...defaults],
-      references: [...rules.references, ...withNames(unknown(own?.rules?.references))],
+      references: [...rules.references, ...references.filter(hasColumns)],
       checks: [...rules.checks, ...checks],
       referrers: [...new Set([...rules.referrers, ...(own?.rules?.referrers ?? [])])],
     },
