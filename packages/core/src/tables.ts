@@ -36,7 +36,13 @@ export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/ow
 export { routerOf } from "./row-api/partition-router.ts";
 export { joinPartitions, listWithPartitions } from "./row-api/partitioned-values.ts";
 export { columnsIn } from "./row-api/range-query.ts";
-export { needsRules, type RuleKeeper, ruledTransactionOf, verifyReferences } from "./row-api/rule-keeper.ts";
+export {
+  type CascadeCount,
+  needsRules,
+  type RuleKeeper,
+  ruledTransactionOf,
+  verifyReferences,
+} from "./row-api/rule-keeper.ts";
 export { type PartitionOpener, SpreadTable } from "./row-api/spread-table.ts";
 export type { TableAccess } from "./row-api/table-access.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";

@@ -46,7 +46,7 @@ export {
 export { StreamWriter, writeStream } from "./ipc/stream-writer.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
-export type { KeyColumns } from "./table/key-column.ts";
+export { describeKey, type KeyColumns, keyColumnIndex } from "./table/key-column.ts";
 export type { ChangedRowIds, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./values/rows.ts";
 export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";

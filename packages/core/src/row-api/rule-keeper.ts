@@ -24,6 +24,13 @@ export interface BatchChanges {
   readonly isInsert: (key: KeyValue | null) => boolean;
 }
 
+/** The rows of one table that cascades have reached. @internal */
+export interface CascadeCount {
+  readonly table: string;
+  readonly deleted: number;
+  readonly setToNull: number;
+}
+
 /**
  * Each method changes nothing if it fails. If it returns a promise, the transaction's later operations have
  * to wait for that. The methods for single rows take a declared table, and have read their arguments when
@@ -76,6 +83,8 @@ export interface RuleKeeper {
   rename(from: string, to: string): MaybePromise<void>;
   /** Verifies the references that the writes so far have left open. */
   verify(skipsDeferred: boolean): MaybePromise<void>;
+  /** Returns a function that tells what the writes since this call have cascaded to, even if they failed. */
+  countCascades(): () => CascadeCount[];
   verifyRestored(name: string): MaybePromise<void>;
   generate(name: string, column: string, count: number): MaybePromise<Data>;
   nextValues(name: string, column: string, count: number): MaybePromise<number>;

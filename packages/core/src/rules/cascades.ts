@@ -56,6 +56,7 @@ export function* cascade(
           moveOf(child, bound, old, moved.get(identityOf(valueIn(bound, old)!))!),
         );
         yield* writeMoves(store, obligations, child, ofChild);
+        store.cascades?.add(child, ofChild);
         next.push(...levelOf(child, ofChild));
       }
     }

@@ -21,6 +21,7 @@ import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
+import type { CascadeCounts } from "./cascade-counts.ts";
 import { each, type Flow, run, wait } from "./flow.ts";
 import type { RuleStore } from "./rule-store.ts";
 import { RuledTable, type Sequence } from "./ruled-table.ts";
@@ -46,6 +47,7 @@ export interface StoredTables extends RuleStore {
 /** @internal */
 export class PartitionedStore<S extends StoredTables = StoredTables> implements RuleStore {
   readonly stored: S;
+  cascades: CascadeCounts | undefined = undefined;
 
   constructor(stored: S) {
     this.stored = stored;

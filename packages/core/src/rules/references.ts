@@ -144,12 +144,10 @@ export function* verify(store: RuleStore, { child: name, reference, values, rows
 }
 
 function orphaned(child: RuledTable, { reference, positions }: BoundReference, row: Cells): KhonsuError {
-  const parent = `${child.show(positions, row)}, which ${JSON.stringify(reference.table)} does not have`;
-  return child.violation(
-    reference.name,
-    row,
-    `breaks the reference ${JSON.stringify(reference.name)}: it would refer to ${parent}`,
-  );
+  const value = child.show(positions, row);
+  const parent = `${value}, which ${JSON.stringify(reference.table)} does not have`;
+  const what = `breaks the reference ${JSON.stringify(reference.name)}: it would refer to ${parent}`;
+  return Object.assign(child.violation(reference.name, row, what), { value });
 }
 
 /**

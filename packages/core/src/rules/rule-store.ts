@@ -14,6 +14,7 @@ import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-pol
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { UndoableWrites } from "../transaction/transaction-state.ts";
+import type { CascadeCounts } from "./cascade-counts.ts";
 import { type Flow, wait } from "./flow.ts";
 import { RuledTable, type Sequence } from "./ruled-table.ts";
 
@@ -24,6 +25,8 @@ export interface RuleStore {
   readonly writes: UndoableWrites & Savepoints;
   readonly policy: ConflictPolicy;
   readonly heap: HeapGuard | undefined;
+  /** Undefined unless the transaction counts them. */
+  readonly cascades?: CascadeCounts | undefined;
   /** A name that no other call in any store returns. */
   uniqueName(): string;
   /** The table for this transaction. It calls `guardRules`. */

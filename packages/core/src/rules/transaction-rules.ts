@@ -10,7 +10,7 @@ import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { tableOfKey } from "../partition-key.ts";
-import type { BatchChanges, RuleKeeper } from "../row-api/rule-keeper.ts";
+import type { BatchChanges, CascadeCount, RuleKeeper } from "../row-api/rule-keeper.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
@@ -18,6 +18,7 @@ import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
+import { CascadeCounts } from "./cascade-counts.ts";
 import { drawFree, generatedColumn, withDefaults } from "./defaults.ts";
 import { type Flow, run, wait } from "./flow.ts";
 import { PartitionedStore, type StoredTables } from "./partitioned-store.ts";
@@ -177,6 +178,12 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     const obligations = this.#obligations;
     const isVerified = obligations.size === 0 || (this.#hasOnlyRowWrites && obligations.verifyAtOnce());
     return isVerified ? undefined : run(obligations.verify(0, skipsDeferred));
+  }
+
+  countCascades(): () => CascadeCount[] {
+    const counts = new CascadeCounts();
+    this.store.cascades = counts;
+    return () => counts.list();
   }
 
   verifyRestored(name: string): MaybePromise<void> {
