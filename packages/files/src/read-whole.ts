@@ -6,7 +6,9 @@ import type { InputFormat } from "./source/formats.ts";
 import { listFiles } from "./source/list-files.ts";
 import { type FilesOptions, type SourceOptions, streamOf } from "./source/open-sources.ts";
 import { readListed } from "./source/read-files.ts";
+import type { LocationOf } from "./text/row-lines.ts";
 import type { TextOptions } from "./text/text-options.ts";
+import { withMatchedNames } from "./values/column-names.ts";
 import { fitRows } from "./values/fit-batch.ts";
 import { parseSchema } from "./values/type-text.ts";
 
@@ -21,20 +23,27 @@ export interface WholeOptions
   readonly schema?: string | undefined;
 }
 
+type LoadOptions = Pick<TextOptions, "table" | "onLocations">;
+
 /**
  * Rows that can be read repeatedly.
  *
  * @param into the schema of the key that they are written to. Default: that of the file
  * @param isPartial whether nullable columns of the key may be missing. Default: true
+ * @param load for the commands of this project
  */
-export type RowsInput = (into?: Schema, isPartial?: boolean) => Promise<RecordBatch>;
+export type RowsInput = (into?: Schema, isPartial?: boolean, load?: LoadOptions) => Promise<RecordBatch>;
 
 export function readWhole(path: string, options: WholeOptions = {}): Promise<RecordBatch> {
   return wholeInput(path, options)();
 }
 
 /** As `RowsInput`, in batches that are read one at a time. There is at least one. */
-export type BatchesInput = (into?: Schema, isPartial?: boolean) => AsyncIterable<RecordBatch>;
+export type BatchesInput = (
+  into?: Schema,
+  isPartial?: boolean,
+  load?: LoadOptions,
+) => AsyncIterable<RecordBatch>;
 
 export interface BatchesOptions extends WholeOptions, Pick<FilesOptions, "rowsPerBatch"> {
   /** Whether standard input and pipes are read only once, and get the types of their first rows. */
@@ -49,15 +58,32 @@ export interface BatchesOptions extends WholeOptions, Pick<FilesOptions, "rowsPe
  */
 export function wholeInput(path: string, options: WholeOptions = {}): RowsInput {
   const input = batchesInput([path], { ...options, rowsPerBatch: Number.MAX_SAFE_INTEGER });
-  return async (into, isPartial) => {
+  return async (into, isPartial, { table, onLocations } = {}) => {
     const batches: RecordBatch[] = [];
-    for await (const batch of input(into, isPartial)) batches.push(batch);
+    const locations: LocationOf[] = [];
+    for await (const batch of input(into, isPartial, {
+      table,
+      onLocations: (of) => (locations[batches.length] = of),
+    }))
+      batches.push(batch);
+    const lengths = batches.map(({ numRows }) => numRows);
+    onLocations?.((row) => {
+      let [at, rest] = [0, row];
+      while (rest >= lengths[at]!) rest -= lengths[at++]!;
+      return locations[at]!(rest);
+    });
     return concatWidening(batches);
   };
 }
 
 /** As `wholeInput`, for several files. Only the rows of standard input and pipes are in memory at once. */
-export function batchesInput(paths: readonly string[], options: BatchesOptions = {}): BatchesInput {
+export function batchesInput(
+  paths: readonly string[],
+  options: BatchesOptions = {},
+): BatchesInput & {
+  /** Reads to their end the pipes that are kept in memory. */
+  readPipes(): Promise<void>;
+} {
   const { inputFormat, schema, isReadOnce = false, onProgress, rowsPerBatch, ...text } = options;
   const held = new Map<string, Promise<Buffer>>();
   const reported = new Set<string>();
@@ -70,7 +96,11 @@ export function batchesInput(paths: readonly string[], options: BatchesOptions =
     if (!held.has(path)) held.set(path, buffer(streamOf({ path })));
     yield await held.get(path)!;
   }
-  return async function* (given, isPartial = true) {
+  async function readPipes(): Promise<void> {
+    for (const { path, size } of isReadOnce ? [] : await listFiles(paths, onNote))
+      if (size === undefined) await stream(path).next();
+  }
+  const input: BatchesInput = async function* (given, isPartial = true, { table, onLocations } = {}) {
     const into = given && ownSchema(given);
     const named = schema === undefined ? undefined : parseSchema(schema);
     const listed = await listFiles(paths, onNote);
@@ -79,10 +109,16 @@ export function batchesInput(paths: readonly string[], options: BatchesOptions =
     const isHeld = hasPipe && !isReadOnce;
     const read = new Map<string, number>();
     let bytesRead = 0;
+    let locationOf: LocationOf | undefined;
     const reading: FilesOptions = {
       ...text,
       onNote,
       format: inputFormat,
+      table,
+      onLocations: (ofBatch) => {
+        locationOf = ofBatch;
+        onLocations?.(ofBatch);
+      },
       // A single batch has the types of all rows.
       rowsPerBatch: isHeld ? Number.MAX_SAFE_INTEGER : rowsPerBatch,
       onRead: (bytes, path) => {
@@ -98,6 +134,10 @@ export function batchesInput(paths: readonly string[], options: BatchesOptions =
     };
     const files = isHeld ? listed.map((file) => ({ ...file, stream: stream(file.path) })) : listed;
     for await (const batch of readListed(files, reading))
-      yield into === undefined ? batch : fitRows(batch, into, { name: paths.join(", "), isPartial });
+      yield into === undefined
+        ? // The names of a given schema may be in another case too.
+          withMatchedNames(batch, table?.names ?? [])
+        : fitRows(batch, into, { name: paths.join(", "), isPartial, locationOf });
   };
+  return Object.assign(input, { readPipes });
 }

@@ -1,5 +1,6 @@
 /** JSON numbers keep their digits, and objects are read from lines and from lists. */
 import { expect, test } from "vitest";
+import { readJson } from "../src/json/json-read.ts";
 import { DEPTH_MAX } from "../src/json/parse-json.ts";
 import { parseSchema } from "../src/values/type-text.ts";
 import { json } from "./read-text.ts";
@@ -96,4 +97,21 @@ test("a block may end anywhere in a row", async () => {
   expect(rows.map(([i, t]) => [Number(i), (t as string).length])).toEqual(
     Array.from({ length: 8 }, (_, i) => [i, 70_000 - i * 1000]),
   );
+});
+
+/** The first blocks lack the name `b`. */
+const LATE = `${'{"a":1}\n'.repeat(80_000)}{"a":2,"b":"late"}\n`;
+const TYPES = parseSchema("a: int8, b: utf8");
+
+test("with a schema, a name that first appears far into a file keeps its values", async () => {
+  expect((await json(LATE, { schema: TYPES })).rows.at(-1)).toEqual([2, "late"]);
+});
+
+test("with a schema, a name that first appears far into a pipe keeps its values", async () => {
+  async function* pipe(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from(LATE);
+  }
+  let last: unknown;
+  for await (const batch of readJson(pipe(), "f", { schema: TYPES })) last = batch.getChild("b")!.at(-1);
+  expect(last).toBe("late");
 });

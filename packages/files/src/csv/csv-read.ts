@@ -8,7 +8,7 @@ import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
 import { RowFault } from "../text/scanner.ts";
-import type { TextOptions, TextSource } from "../text/text-options.ts";
+import { type TextOptions, type TextSource, wantedNames } from "../text/text-options.ts";
 import { ColumnTypes } from "./column-types.ts";
 import { CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { type CsvOptions, type Dialect, findDialect, quotingsOf } from "./dialect.ts";
@@ -73,7 +73,14 @@ class CsvLayout implements Layout {
   }
 
   newScanner(): CsvScanner {
-    return new CsvScanner(this.#dialect.form);
+    const { form, names } = this.#dialect;
+    const { table } = this.#options;
+    if (table === undefined) return new CsvScanner(form);
+    // A sheet quotes all text, including the empty result of a formula.
+    const isSheet = form.quoting === "json";
+    return new CsvScanner(form, (areQuoted) =>
+      table.keepsBlankRow(names, isSheet ? [] : names.filter((_, i) => areQuoted[i])),
+    );
   }
 
   look(cells: Cells): void {
@@ -95,7 +102,8 @@ class CsvLayout implements Layout {
       if (filled === width) continue;
       const text = JSON.stringify(cells.textAt(first[row]!).slice(0, 40));
       const line = cells.lineOf(row);
-      const mayBeTitle = this.#options.headerLine === undefined && line <= TITLE_ROWS_MAX;
+      const isHeaderKnown = wantedNames(this.#options).some((name) => this.names.includes(name));
+      const mayBeTitle = this.#options.headerLine === undefined && line <= TITLE_ROWS_MAX && !isHeaderKnown;
       const advice = mayBeTitle ? `. If line ${this.headerLine || 1} is a title, use --header-line` : "";
       throw new RowFault(
         line,
@@ -130,8 +138,8 @@ class CsvLayout implements Layout {
 }
 
 /**
- * The first line without values. Spreadsheets leave such lines behind, but they cannot be dropped, because a
- * row of nulls is exported in the same way.
+ * The first line without values. Spreadsheets leave such lines behind, but only a table with a key can do
+ * without them, because a row of nulls is exported in the same way.
  */
 function findNullRow(cells: Cells): number | undefined {
   const { first, kind, rows } = cells;

@@ -42,6 +42,9 @@ export interface CsvForm {
   readonly keepsEmptyLines: boolean;
 }
 
+/** Decides about a line whose cells are all blank. @param areQuoted has an item for each cell */
+type KeepsBlankRow = (areQuoted: readonly boolean[]) => boolean;
+
 export class CsvScanner implements Scanner {
   readonly cells = new Cells();
   line = 1;
@@ -49,13 +52,15 @@ export class CsvScanner implements Scanner {
   readonly #quoting: Quoting;
   readonly #skipsSpace: boolean;
   readonly #keepsEmptyLines: boolean;
+  readonly #keepsBlankRow: KeepsBlankRow | undefined;
   /** Has a 1 for each byte that can end a cell. */
   readonly #ends = new Uint8Array(256);
   readonly #highestEnd: number;
   /** The number of line ends within the cells of the current row. */
   #linesInCells = 0;
 
-  constructor({ delimiter, quoting, skipsSpace, keepsEmptyLines }: CsvForm) {
+  constructor({ delimiter, quoting, skipsSpace, keepsEmptyLines }: CsvForm, keepsBlankRow?: KeepsBlankRow) {
+    this.#keepsBlankRow = keepsBlankRow;
     this.#quoting = quoting;
     this.#delimiter = Buffer.from(delimiter);
     this.#skipsSpace = skipsSpace;
@@ -70,6 +75,7 @@ export class CsvScanner implements Scanner {
     const highest = this.#highestEnd;
     const delimiter = this.#delimiter[0]!;
     const width = this.#delimiter.length;
+    const maySkip = this.#keepsBlankRow !== undefined;
     cells.reset(bytes, line);
     this.line = line;
     // A sentinel byte, so that the loops need not check for the end of the block.
@@ -105,10 +111,11 @@ export class CsvScanner implements Scanner {
       // The row is incomplete, or its line end may continue in the next block.
       if (!isLast && i + (stop === CR ? 1 : 0) >= to) break;
       i = Math.min(to, i + (stop === CR && bytes[i + 1] === LF ? 2 : 1));
-      if (count - 1 === cells.first[cells.rows] && this.#isBlank(count - 1)) {
+      if (count - 1 === cells.first[cells.rows] && kind[count - 1]! <= RAW && this.#isBlank(count - 1)) {
         if (this.#keepsEmptyLines) kind[count - 1] = MISSING;
         else count--;
       }
+      if (maySkip && this.#isSkipped(cells.first[cells.rows]!, count)) count = cells.first[cells.rows]!;
       if (count > cells.first[cells.rows]!) cells.endRow(rowStart, count);
       rowStart = i;
       this.line += 1 + this.#linesInCells;
@@ -183,10 +190,15 @@ export class CsvScanner implements Scanner {
     return new RowFault(line + countLines(bytes, 0, at), message);
   }
 
+  /** Whether the row with these cells is left out. */
+  #isSkipped(from: number, to: number): boolean {
+    for (let at = from; at < to; at++) if (!this.#isBlank(at)) return false;
+    return !this.#keepsBlankRow!(Array.from(this.cells.kind.subarray(from, to), (kind) => kind > RAW));
+  }
+
   /** Whether a cell contains only blanks. */
   #isBlank(at: number): boolean {
-    const { bytes, kind, start, end } = this.cells;
-    if (kind[at]! > RAW) return false;
+    const { bytes, start, end } = this.cells;
     for (let i = start[at]!; i < end[at]!; i++) if (bytes[i] !== SPACE) return false;
     return true;
   }

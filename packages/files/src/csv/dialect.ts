@@ -4,7 +4,8 @@
  */
 import { type Cells, countLines, MISSING, RAW } from "../text/cells.ts";
 import { type Beginning, RowFault } from "../text/scanner.ts";
-import type { TextOptions } from "../text/text-options.ts";
+import { type TextOptions, wantedNames } from "../text/text-options.ts";
+import { matchNames } from "../values/column-names.ts";
 import { type CsvForm, CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { findHeader, isTyped, kindOfFirst, type SampleRow, trimmed } from "./find-header.ts";
 
@@ -64,8 +65,9 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
       ? bestSample(text, isWhole, options)
       : sampleOf(text, isWhole, delimiter, options);
   if (sample === undefined) throw new RowFault(0, "it has no header line: it is empty");
-  const known = options.schema?.fields.map(({ name }) => name) ?? [];
-  const isCertain = sample.header > 0 || sample.rows[0]!.cells.some((cell) => known.includes(cell));
+  const known = wantedNames(options);
+  const isCertain =
+    sample.header > 0 || matchNames(sample.rows[0]!.cells, known).some((cell) => known.includes(cell));
   const kind = options.headerLine !== undefined || isCertain ? "header" : kindOfFirst(sample.rows);
   const isNamed = options.headerLine !== 0 && kind !== "data";
   // A sheet quotes all text, so its quotation marks do not show that the blanks around a name are intended.
@@ -74,16 +76,18 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
   const cells = isNamed ? sample.rows[sample.header]!.cells.map(nameOf) : [];
   if (isNamed && hasRowNames(sample)) cells.unshift("");
   // Without a header, the columns of a schema from the user are in the order of the file.
-  const isByPosition = !isNamed && options.schemaOf !== "key" && known.length === sample.width;
+  const isByPosition =
+    !isNamed && options.schema !== undefined && options.schemaOf !== "key" && known.length === sample.width;
   if (isByPosition && !known.includes("column_1")) cells.push(...known);
+  const names = namesOf(
+    cells.slice(0, Math.max(sample.width, trimmed(cells).length)),
+    isNamed ? 0 : sample.width,
+    known,
+  );
   return {
     form: sample.form,
     note: NOTES[kind],
-    names: namesOf(
-      cells.slice(0, Math.max(sample.width, trimmed(cells).length)),
-      isNamed ? 0 : sample.width,
-      known,
-    ),
+    names: matchNames(names, known),
     from: line.length + (isNamed ? sample.to : 0),
     line: 1 + countLines(start, 0, line.length + (isNamed ? sample.to : 0)),
     headerLine: isNamed ? 1 + countLines(start, 0, line.length + sample.from) : 0,

@@ -5,7 +5,8 @@ import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
 import { RowFault } from "../text/scanner.ts";
-import type { TextOptions, TextSource } from "../text/text-options.ts";
+import { type TextOptions, type TextSource, wantedNames } from "../text/text-options.ts";
+import { ambiguityIn, matchNames } from "../values/column-names.ts";
 import { JsonScanner } from "./json-scanner.ts";
 import { JsonTypes } from "./json-types.ts";
 
@@ -46,7 +47,8 @@ class JsonLayout implements Layout {
   readonly line = 1;
   readonly headerLine = 0;
   /** Scanners add to the names. The columns keep their positions when the file is read a second time. */
-  readonly names: string[] = [];
+  readonly #found: string[] = [];
+  #names: readonly string[] = [];
   #isShared = false;
   readonly #options: TextOptions;
   /** The allowed names; undefined if every name is allowed. */
@@ -58,8 +60,14 @@ class JsonLayout implements Layout {
     if (options.schema !== undefined) this.#known = new Set(options.schema.fields.map(({ name }) => name));
   }
 
+  get names(): readonly string[] {
+    if (this.#names.length < this.#found.length)
+      this.#names = matchNames([...this.#found], wantedNames(this.#options));
+    return this.#names;
+  }
+
   newScanner(): JsonScanner {
-    return new JsonScanner(this.names);
+    return new JsonScanner(this.#found);
   }
 
   look(cells: Cells): void {
@@ -76,12 +84,24 @@ class JsonLayout implements Layout {
     let row = 0;
     while (row < cells.rows - 1 && cells.widthOf(row) <= other) row++;
     const name = JSON.stringify(this.names[other]);
+    const owner = this.#options.schemaOf === "key" ? "the key" : "the schema";
+    const ambiguity = ambiguityIn(this.names, wantedNames(this.#options), owner);
+    if (ambiguity !== undefined) throw new RowFault(cells.lineOf(row), ambiguity);
     throw new RowFault(
       cells.lineOf(row),
       this.#options.schema === undefined
         ? `column ${name} does not appear in the earlier rows: list the columns with --schema`
-        : `there is a column ${name} that the ${this.#options.schemaOf === "key" ? "key" : "schema"} does not have`,
+        : wantedNames(this.#options).includes(this.names[other]!)
+          ? `column ${name} does not appear in the earlier rows, which got its default`
+          : `there is a column ${name} that ${owner} does not have`,
     );
+  }
+
+  expect(names: readonly string[]): void {
+    const seen = this.names;
+    for (const name of names.filter((each) => !seen.includes(each)))
+      this.#columns[this.#found.push(name) - 1] = new JsonTypes();
+    this.#known = new Set(names);
   }
 
   share({ json }: Pool): void {

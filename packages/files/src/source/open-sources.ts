@@ -7,7 +7,8 @@ import { jsonLayout } from "../json/json-read.ts";
 import { printable } from "../printable.ts";
 import { type FindLayout, Pool } from "../text/layout.ts";
 import { TextFile } from "../text/read-table.ts";
-import type { TextOptions } from "../text/text-options.ts";
+import { type TextOptions, wantedNames } from "../text/text-options.ts";
+import { matchNames } from "../values/column-names.ts";
 import { listArchive, unpackedSize } from "./archive.ts";
 import { formatOfStart, type InputFormat, isZip, STANDARD, STDIN_NAME } from "./formats.ts";
 import { type Input, type OnRead, openBytes, openFile, openStream, TemporaryCopy } from "./input.ts";
@@ -114,7 +115,7 @@ export class Sources implements AsyncDisposable {
     };
     const format = options.format ?? formatOfStart(input.start, input.name);
     if (format === "arrow" || format === "parquet") {
-      this.all.push({ ...columnarSource(input, format, options), partition: origin.partition });
+      this.#push(columnarSource(input, format, options), origin.partition);
       return;
     }
     size = input.size;
@@ -129,7 +130,13 @@ export class Sources implements AsyncDisposable {
   ): Promise<void> {
     const text = new TextFile(input.bytes, input.name);
     this.#resources.push(text);
-    this.all.push({ ...(await textSource(text, input.name, options, findLayout, this.#pool)), partition });
+    this.#push(await textSource(text, input.name, options, findLayout, this.#pool), partition);
+  }
+
+  #push(source: TableSource, partition: Partition): void {
+    const names = matchNames([...partition.keys()], wantedNames(this.#options));
+    const values = [...partition.values()];
+    this.all.push({ ...source, partition: new Map(names.map((name, i) => [name, values[i] ?? null])) });
   }
 
   async #addArchive({ name, path, size = 0 }: Input, origin: Origin): Promise<void> {

@@ -41,13 +41,15 @@ export async function* readListed(
   files: readonly InputFile[],
   given: FilesOptions,
 ): AsyncGenerator<RecordBatch, void, undefined> {
-  const options = { ...given, schema: given.schema && ownSchema(given.schema) };
+  // Only the pass that returns the rows reports their locations.
+  const { onLocations, ...reading } = given;
+  const options = { ...reading, schema: given.schema && ownSchema(given.schema) };
   await using sources = new Sources(options);
   await sources.open(files);
   const { all } = sources;
   const { schema, schemaOf, isPartial } = options;
   if (all.length === 1 && all[0]!.partition.size === 0)
-    return yield* all[0]!.batches({ schema, schemaOf, isPartial });
+    return yield* all[0]!.batches({ schema, schemaOf, isPartial, onLocations });
   const heads: Head[] = [];
   for (const source of all) heads.push(await source.head());
   const inFolders = folderColumns(all, heads, schema, (note) => sources.note(note, files[0]!.path));
@@ -77,7 +79,7 @@ export async function* readListed(
       added.length === 0 ? undefined : new ConstantColumns(values!.slice(i, i + 1).select([...added]));
     const own =
       constants === undefined ? whole : new Schema(whole.fields.filter(({ name }) => !added.includes(name)));
-    for await (const batch of source.batches({ ...target, schema: own })) {
+    for await (const batch of source.batches({ ...target, schema: own, onLocations })) {
       // Without this check, every file without rows would add an empty batch.
       if (batch.numRows > 0 || i === 0)
         yield fitBatch(constants?.addTo(batch) ?? batch, whole, { name: source.name });

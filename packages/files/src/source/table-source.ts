@@ -8,14 +8,15 @@ import { FileError } from "../file-error.ts";
 import { parquetBatches } from "../parquet/parquet-read.ts";
 import type { FindLayout, Pool } from "../text/layout.ts";
 import type { TextFile } from "../text/read-table.ts";
-import { bytesOf, type TextOptions } from "../text/text-options.ts";
+import { bytesOf, type TextOptions, wantedNames } from "../text/text-options.ts";
+import { withMatchedNames } from "../values/column-names.ts";
 import { fitBatch } from "../values/fit-batch.ts";
 import { ByteReader } from "./byte-reader.ts";
 import type { Head } from "./common-schema.ts";
 import { asFile, type Input } from "./input.ts";
 import { PlainFile } from "./plain-file.ts";
 
-export type Target = Pick<TextOptions, "schema" | "schemaOf" | "isPartial"> & {
+export type Target = Pick<TextOptions, "schema" | "schemaOf" | "isPartial" | "onLocations"> & {
   /** The name of the schema in messages. */
   readonly owner?: string;
 };
@@ -53,7 +54,7 @@ export async function textSource(
   };
 }
 
-interface ColumnarOptions extends Pick<TextOptions, "rowsPerBatch" | "onNote"> {
+interface ColumnarOptions extends Pick<TextOptions, "rowsPerBatch" | "onNote" | "schema" | "table"> {
   readonly onRead?: ((bytes: number) => void) | undefined;
 }
 
@@ -65,7 +66,8 @@ export function columnarSource(
   const { name } = input;
   async function* read(how: ColumnarOptions): AsyncGenerator<RecordBatch, void, undefined> {
     try {
-      yield* format === "arrow" ? readArrow(input, how) : readParquet(input, how);
+      for await (const batch of format === "arrow" ? readArrow(input, how) : readParquet(input, how))
+        yield withMatchedNames(batch, wantedNames(options));
     } catch (error) {
       if (error instanceof FileError) throw error;
       const message = `Cannot read ${name} as ${format === "arrow" ? "Arrow" : "Parquet"}: ${messageOf(error)}`;
@@ -81,15 +83,21 @@ export function columnarSource(
       const columns = fields.map((field) => ({ field, isInferred: false, isEmpty: false }));
       return { name, columns, metadata, isOpen: false };
     },
-    async *batches({ schema, schemaOf = "user", isPartial = schemaOf === "key", owner }) {
+    async *batches({ schema, schemaOf = "user", isPartial = schemaOf === "key", owner, onLocations }) {
       const fit = {
         name,
         isPartial,
         owner: owner ?? (schemaOf === "key" ? "the key" : "--schema"),
         isBase64: false,
       };
-      for await (const batch of read(options))
-        yield schema === undefined ? batch : fitBatch(batch, schema, fit);
+      let before = 0;
+      for await (const batch of read(options)) {
+        const first = before + 1;
+        const locationOf = (row: number): string => `${name}, row ${first + row}`;
+        onLocations?.(locationOf);
+        before += batch.numRows;
+        yield schema === undefined ? batch : fitBatch(batch, schema, { ...fit, locationOf });
+      }
     },
   };
 }

@@ -30,6 +30,8 @@ export interface Layout extends Beginning {
   look(cells: Cells): void;
   /** @throws RowFault for rows with other columns */
   check(cells: Cells): void;
+  /** Allows exactly these columns in the rows that were not examined. Absent if a header names them all. */
+  expect?(names: readonly string[]): void;
   /** Another way to read the file, for when this one has failed. */
   readonly fallback?: FindLayout | undefined;
   /** Joins the findings with those of other files, so that `judge` considers all of them. */

@@ -15,6 +15,7 @@ import type { FindLayout, Layout } from "./layout.ts";
 import { PlainColumn } from "./plain-column.ts";
 import { planColumns } from "./plan-columns.ts";
 import { Replay } from "./replay.ts";
+import { RowLines } from "./row-lines.ts";
 import { EncodingFault, RowFault, scanBlocks } from "./scanner.ts";
 import { TextColumn } from "./text-column.ts";
 import type { TextOptions, TextSource } from "./text-options.ts";
@@ -101,7 +102,16 @@ export class TextFile implements AsyncDisposable {
     const plans = this.#explained(() => planColumns(found.layout, options, found.rows !== undefined));
     this.#replay?.release();
     try {
-      yield* convert(toUtf8(this.#open(), found.encoding), found, plans, options.rowsPerBatch ?? ROWS);
+      let before = 0;
+      const bytes = toUtf8(this.#open(), found.encoding);
+      for await (const { batch, lines } of convert(bytes, found, plans, options)) {
+        const first = before + 1;
+        options.onLocations?.(
+          (row) => this.#locationOf(lines.lineOf(row)) + (lines.isShared(row) ? `, row ${first + row}` : ""),
+        );
+        before += batch.numRows;
+        yield batch;
+      }
     } catch (error) {
       if (!(error instanceof RowFault)) throw error;
       const isGuess =
@@ -133,8 +143,9 @@ export class TextFile implements AsyncDisposable {
       if (perBatch === Number.MAX_SAFE_INTEGER) continue;
       if (this.#replay !== undefined && (rows >= enough || this.#replay.heldBytes > HELD_BYTES_MAX))
         return undefined;
-      // With given types JSON is unambiguous. In CSV, any row may reveal the format of numbers and dates.
-      if (options.schema !== undefined && !layout.isRectangular) return undefined;
+      // With given types, JSON is unambiguous once all columns have appeared. In CSV, any row may reveal the
+      // format of numbers and dates.
+      if (!layout.isRectangular && options.schema?.fields.length === layout.names.length) return undefined;
     }
     return rows;
   }
@@ -148,8 +159,12 @@ export class TextFile implements AsyncDisposable {
   }
 
   #failure(fault: RowFault): FileError {
-    const location = fault.line > 0 ? `${this.#name}, line ${fault.line}` : this.#name;
-    return new FileError("KHONSU_FILE_INVALID", `Cannot read ${location}: ${fault.message}`, fault);
+    const message = `Cannot read ${this.#locationOf(fault.line)}: ${fault.message}`;
+    return new FileError("KHONSU_FILE_INVALID", message, fault);
+  }
+
+  #locationOf(line: number): string {
+    return line > 0 ? `${this.#name}, line ${line}` : this.#name;
   }
 }
 
@@ -182,30 +197,35 @@ async function* convert(
   source: AsyncIterable<Uint8Array>,
   { layout, rows }: Findings,
   plans: readonly ColumnPlan[],
-  rowsPerBatch: number,
-): AsyncGenerator<RecordBatch> {
+  { rowsPerBatch = ROWS, onLocations }: TextOptions,
+): AsyncGenerator<{ readonly batch: RecordBatch; readonly lines: RowLines }> {
   const schema = new Schema(plans.map(({ field }) => field));
   let done = 0;
   let columns: readonly ColumnBuilder[] = [];
+  let lines = new RowLines();
   let gathered = 0;
   let size = 0;
   const begin = () => {
     size = rows === undefined ? rowsPerBatch : Math.min(rowsPerBatch, rows - done);
     columns = plans.map((plan) => newColumn(plan, size));
+    lines = new RowLines();
     gathered = 0;
   };
   const finish = () => {
     const children = columns.map((column) => column.finish());
     done += gathered;
-    return uncheckedBatch(schema, children, gathered);
+    return { batch: uncheckedBatch(schema, children, gathered), lines };
   };
   begin();
-  for await (const cells of scanBlocks(source, layout.newScanner(), layout)) {
+  const scanner = layout.newScanner();
+  for await (const cells of scanBlocks(source, scanner, layout)) {
     layout.check(cells);
+    const isDense = layout.isRectangular && scanner.line - cells.line === cells.rows;
     for (let from = 0; from < cells.rows; ) {
       if (size === 0) throw new RowFault(cells.lineOf(from), "the file grew while it was read");
       const to = Math.min(cells.rows, from + size - gathered);
       for (const column of columns) column.add(cells, from, to);
+      if (onLocations !== undefined) lines.add(cells, from, to, isDense);
       gathered += to - from;
       from = to;
       if (gathered < size || (from === cells.rows && done + gathered === rows)) continue;

@@ -1,5 +1,6 @@
 /** The options for reading text files, CSV and JSON. Missing options are detected from the file. */
 import type { Schema } from "@khonsu/core/apache-arrow";
+import type { LocationOf } from "./row-lines.ts";
 
 /**
  * The bytes of a file. A function returns them from the beginning at each call, so the whole file can be
@@ -14,9 +15,29 @@ export type TextSource = AsyncIterable<Uint8Array> | (() => AsyncIterable<Uint8A
  */
 export type SchemaOwner = "user" | "key";
 
+/** The table that rows are read for, as far as it decides more than their types. @internal */
+export interface TargetTable {
+  /** A column of a file gets one of these names if its own differs only in case. */
+  readonly names: readonly string[];
+  /**
+   * Whether a line of CSV whose cells are all blank is a row, and not one that a spreadsheet has left.
+   *
+   * @param columns those of the file
+   * @param quoted those whose cells have quotation marks, which make them text and not null
+   */
+  keepsBlankRow(columns: readonly string[], quoted: readonly string[]): boolean;
+}
+
 export interface TextOptions {
-  /** The types of the columns, matched by name in any order. Default: the types are inferred. */
+  /**
+   * The types of the columns, matched by name in any order and, where that is unambiguous, in any case.
+   * Default: the types are inferred.
+   */
   readonly schema?: Schema | undefined;
+  /** @internal */
+  readonly table?: TargetTable | undefined;
+  /** Is called before each batch is returned. @internal */
+  readonly onLocations?: ((locationOf: LocationOf) => void) | undefined;
   /** The separator between the cells of CSV. */
   readonly delimiter?: string | undefined;
   /** The line of a CSV file that names the columns, counted from 1; 0 if there is none. */
@@ -50,6 +71,11 @@ export interface TextOptions {
    * Receives a notice about each assumption that the user may want to override, with the option that does so.
    */
   readonly onNote?: ((note: string) => void) | undefined;
+}
+
+/** The names whose spelling the columns of a file get. @internal */
+export function wantedNames({ schema, table }: Pick<TextOptions, "schema" | "table">): readonly string[] {
+  return schema?.fields.map(({ name }) => name) ?? table?.names ?? [];
 }
 
 export function bytesOf(source: TextSource): AsyncIterable<Uint8Array> {

@@ -5,6 +5,7 @@ import { KhonsuError } from "@khonsu/core/errors";
 import { canonicalUuid, holdsText, isJson, textTypeOf, uncheckedBatch } from "@khonsu/core/internal";
 import { toRecordBatch } from "@khonsu/core/values";
 import { printable } from "../printable.ts";
+import type { LocationOf } from "../text/row-lines.ts";
 import { buildColumn } from "./build-column.ts";
 import { columnReaders } from "./rows.ts";
 
@@ -15,7 +16,11 @@ import { columnReaders } from "./rows.ts";
  * @throws KhonsuError `KHONSU_INVALID_BATCH` for text that is no UUID or no JSON
  * @internal
  */
-export function withCheckedText(given: RecordBatch, table: Schema | undefined): RecordBatch {
+export function withCheckedText(
+  given: RecordBatch,
+  table: Schema | undefined,
+  locationOf?: LocationOf,
+): RecordBatch {
   const types = given.schema.fields.map((field) => {
     const stored = table?.fields.find(({ name }) => name === field.name);
     return stored !== undefined && holdsText(field) ? textTypeOf(stored) : undefined;
@@ -28,7 +33,10 @@ export function withCheckedText(given: RecordBatch, table: Schema | undefined): 
     if (type === undefined) return rows.data.children[i]!;
     const texts = Array.from({ length: rows.numRows }, (_, row) => {
       const text = readers[i]!(row) as string | null;
-      return text === null ? null : checked(text, type, field);
+      if (text === null) return null;
+      const stored = type === "UUID" ? canonicalUuid(text) : isJson(text) ? text : undefined;
+      if (stored === undefined) throw invalidText(text, type, field, locationOf?.(row));
+      return stored;
     });
     return type === "UUID" ? buildColumn(field, texts) : rows.data.children[i]!;
   });
@@ -43,9 +51,8 @@ export async function* checkingText(
   for await (const batch of batches) yield withCheckedText(batch, table);
 }
 
-function checked(text: string, type: "UUID" | "JSON", { name }: Field): string {
-  const stored = type === "UUID" ? canonicalUuid(text) : isJson(text) ? text : undefined;
-  if (stored !== undefined) return stored;
-  const message = `Column ${JSON.stringify(name)}: ${JSON.stringify(text.slice(0, 60))} is not valid ${type}`;
-  throw new KhonsuError("KHONSU_INVALID_BATCH", printable(message));
+function invalidText(text: string, type: string, { name }: Field, location: string | undefined): KhonsuError {
+  const start = location === undefined ? "Column" : `Cannot add ${location}: column`;
+  const message = `${start} ${JSON.stringify(name)}: ${JSON.stringify(text.slice(0, 60))} is not valid ${type}`;
+  return new KhonsuError("KHONSU_INVALID_BATCH", printable(message));
 }

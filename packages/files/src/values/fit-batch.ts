@@ -16,8 +16,10 @@ import {
 import { holdsUuidBytes, uncheckedBatch, uuidOfDigits } from "@khonsu/core/internal";
 import { assertSchemaFits, narrowed, retypeBatch, widestSchema } from "@khonsu/core/values";
 import { FileError } from "../file-error.ts";
+import type { LocationOf } from "../text/row-lines.ts";
 import type { PlainRow } from "./build-batch.ts";
 import { buildColumn, CellError, isTextType } from "./build-column.ts";
+import { ambiguityIn, withColumns, withMatchedNames } from "./column-names.ts";
 import { withIndices } from "./dictionaries.ts";
 import { fieldsOf } from "./map-columns.ts";
 import { givenColumns } from "./omitted-columns.ts";
@@ -35,24 +37,33 @@ export interface FitOptions {
    * Whether text for a column of bytes is base64, as in CSV and JSON, or stands for its UTF-8. Default: true.
    */
   readonly isBase64?: boolean | undefined;
+  /** Default: a row is named by its number. @internal */
+  readonly locationOf?: LocationOf | undefined;
 }
 
 /**
- * Converts the rows. Columns are matched by name, in any order. Bytes become text only if they are UTF-8.
+ * Converts the rows. Columns are matched by name, in any order and, where that is unambiguous, in any case.
+ * Bytes become text only if they are UTF-8.
  *
  * @throws FileError `KHONSU_FILE_INVALID` for a column that the schema does not have, or for a value that
  *   does not fit, with its row
  */
 export function fitBatch(
-  batch: RecordBatch,
+  rows: RecordBatch,
   schema: Schema,
-  { name = "the rows", isPartial = true, owner = "the key", isBase64 = true }: FitOptions = {},
+  { name = "the rows", isPartial = true, owner = "the key", isBase64 = true, locationOf }: FitOptions = {},
 ): RecordBatch {
+  const wanted = schema.fields.map((field) => field.name);
+  const batch = withMatchedNames(rows, wanted);
   const names = batch.schema.fields.map((field) => field.name);
   const fault = (why: string) => new FileError("KHONSU_FILE_INVALID", `Cannot add ${name}: ${why}`);
-  const wanted = new Set(schema.fields.map((field) => field.name));
-  const unknown = names.find((found) => !wanted.has(found));
-  if (unknown !== undefined) throw fault(`${owner} has no column ${JSON.stringify(unknown)}`);
+  const known = new Set(wanted);
+  const unknown = names.find((found) => !known.has(found));
+  if (unknown !== undefined)
+    throw fault(
+      ambiguityIn(names, wanted, owner) ??
+        withColumns(`${owner} has no column ${JSON.stringify(unknown)}`, names),
+    );
   const isInOrder = names.every((found, i) => found === schema.fields[i]?.name);
   const repeated = isInOrder ? undefined : names.find((found, i) => names.indexOf(found) < i);
   if (repeated !== undefined) throw fault(`two columns are named ${JSON.stringify(repeated)}`);
@@ -60,14 +71,15 @@ export function fitBatch(
   const children = given.fields.map((field, i) => {
     const at = names[i] === field.name ? i : names.indexOf(field.name);
     if (at < 0 && !(isPartial && field.nullable))
-      throw fault(`there is no column ${JSON.stringify(field.name)}, which ${owner} has`);
+      throw fault(withColumns(`there is no column ${JSON.stringify(field.name)}, which ${owner} has`, names));
     try {
       return at < 0
         ? buildColumn(field, Array(batch.numRows).fill(null))
         : columnOf(batch, at, field, isBase64);
     } catch (error) {
-      if (error instanceof CellError) throw fault(`row ${error.row + 1}, ${error.message}`);
-      throw error;
+      if (!(error instanceof CellError)) throw error;
+      const location = locationOf?.(error.row) ?? `${name}: row ${error.row + 1}`;
+      throw new FileError("KHONSU_FILE_INVALID", `Cannot add ${location}, ${error.message}`);
     }
   });
   return uncheckedBatch(given, children, batch.numRows);
