@@ -25,6 +25,7 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
       "khonsu put accounts/basel accounts.csv",
       "khonsu put accounts/basel accounts.csv --upsert",
       "khonsu put customers accounts.csv --primary-key id --index name",
+      "khonsu put customers accounts.csv --cascade",
     ],
   },
   get: {

@@ -61,6 +61,11 @@ export async function prepareLoad(flags: ConnectionFlags): Promise<() => Promise
   return () => openStore(flags, { create: true });
 }
 
+/** Whether opening would create the store. */
+export function lacksStore({ dir }: Pick<ConnectionFlags, "dir">): boolean {
+  return dir !== undefined && !namesIn(dir).some((name) => LEVEL_FILE.test(name));
+}
+
 /** The files of LevelDB. If any of them exists, the storage reports the problem. */
 const LEVEL_FILE = /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(ldb|log|sst))$/;
 

@@ -5,7 +5,7 @@ import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
 import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
 import type { ImportFlags } from "./flags/transfer-flags.ts";
-import { wholeNumber, withConnection, withInput } from "./options.ts";
+import { wholeNumber, withCascade, withConnection, withInput } from "./options.ts";
 
 export function importCommand(): Command {
   const command: Command = new Command("import")
@@ -59,7 +59,7 @@ export function importCommand(): Command {
       if (prefix !== undefined) return importFiles(files, { ...flags, prefix });
       return command.error("error: required option '--prefix <text>' not specified, nor '--table <name>'");
     });
-  return withConnection(withInput(withDefinition(command)));
+  return withConnection(withInput(withDefinition(withCascade(command))));
 }
 
 interface Flags extends Omit<ImportFlags, "prefix">, TableFlags {

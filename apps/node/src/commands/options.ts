@@ -163,3 +163,11 @@ function seconds(text: string): number {
     throw new InvalidArgumentError("Expected a number of seconds above 0, at most 86400.");
   return value;
 }
+
+export interface CascadeFlags {
+  readonly cascade?: boolean | undefined;
+}
+
+export function withCascade(command: Command): Command {
+  return command.option("--cascade", "allow deleting or detaching the rows that refer to the replaced rows");
+}

@@ -1,9 +1,17 @@
 /** `khonsu put`: writes the rows of a file to one key. */
 import { Command, Option } from "commander";
 import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
-import { type ConnectionFlags, type InputFlags, wholeNumber, withConnection, withInput } from "./options.ts";
+import {
+  type CascadeFlags,
+  type ConnectionFlags,
+  type InputFlags,
+  wholeNumber,
+  withCascade,
+  withConnection,
+  withInput,
+} from "./options.ts";
 
-interface PutFlags extends ConnectionFlags, InputFlags, TableFlags {
+interface PutFlags extends CascadeFlags, ConnectionFlags, InputFlags, TableFlags {
   readonly quiet?: true;
   readonly append?: true;
   readonly upsert?: true;
@@ -44,7 +52,7 @@ export function putCommand(): Command {
     )
     .option("--quiet", "do not show progress")
     .action(put);
-  return withConnection(withInput(withDefinition(command)));
+  return withConnection(withInput(withDefinition(withCascade(command))));
 }
 
 async function put(key: string, file: string, flags: PutFlags): Promise<void> {

@@ -1,8 +1,8 @@
 /** `khonsu txn`: runs a script of operations as one transaction. */
 import { Command, Option } from "commander";
-import { type ConnectionFlags, withConnection } from "./options.ts";
+import { type CascadeFlags, type ConnectionFlags, withCascade, withConnection } from "./options.ts";
 
-interface TxnFlags extends ConnectionFlags {
+interface TxnFlags extends CascadeFlags, ConnectionFlags {
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
   readonly onConflict: "fail" | "ignore" | "replace" | "append";
   readonly format?: "json" | "table";
@@ -42,7 +42,7 @@ export function txnCommand(): Command {
     )
     .addHelpText("after", SCRIPT)
     .action(txn);
-  return withConnection(command);
+  return withConnection(withCascade(command));
 }
 
 async function txn(file: string, flags: TxnFlags): Promise<void> {

@@ -18,7 +18,7 @@ import {
   type Rows,
   type SentRows,
 } from "@khonsu/flight";
-import { storedColumns } from "../client/tables/stored-columns.ts";
+import { columnsOf, storedTable } from "../client/tables/stored-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 import { partitionedTable, partitionRows, scanTables, schemaOfPartitions } from "./partitioned-rows.ts";
 
@@ -93,7 +93,7 @@ export class StoredFlights implements FlightSource {
     const { signal } = call;
     const adds = mode === "append" || mode === "upsert";
     const table = sent.schema.fields.some(holdsText)
-      ? await session.transact((tx) => storedColumns(tx, key, adds), { readOnly: true, signal })
+      ? columnsOf(await session.transact((tx) => storedTable(tx, key, adds), { readOnly: true, signal }))
       : undefined;
     const batches = checkingText(orEmpty(sent.batches, sent.schema), table);
     await using upload = await session.upload(key, batches, { signal, mode });

@@ -11,7 +11,7 @@ export type Expectation =
 
 export type ScriptStep = { readonly line: number; readonly key: string } & (
   | { readonly verb: "get" | "delete" | "scan" }
-  | { readonly verb: "put" | "append" | "upsert"; readonly rows: RecordBatch; readonly input: RowsInput }
+  | { readonly verb: "put" | "append" | "upsert"; readonly input: RowsInput }
   | { readonly verb: "expect"; readonly expectation: Expectation }
 );
 

@@ -6,7 +6,7 @@
 import { dirname, resolve } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
-import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import type { Schema } from "@khonsu/core/apache-arrow";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { narrowed, widestSchema } from "@khonsu/core/values";
 import { FileError, type RowsInput } from "@khonsu/files";
@@ -48,7 +48,10 @@ export async function parseScript(text: string, name: string, directory: string)
     try {
       const [verb, rest] = word(content);
       if (verb === "schema") schema = rest.trim() === "" ? undefined : parseSchema(rest);
-      else operations.push(await operation(line, verb, rest, { schema, directory }));
+      else
+        operations.push(
+          await operation(line, verb, rest, { schema, directory, location: `${name}, line ${line}` }),
+        );
     } catch (error) {
       if (!isMistake(error)) throw error;
       throw new FileError(
@@ -64,6 +67,8 @@ export async function parseScript(text: string, name: string, directory: string)
 interface Surroundings {
   readonly schema: Schema | undefined;
   readonly directory: string;
+  /** The script and the line, for messages. */
+  readonly location: string;
 }
 
 class Mistake extends Error {}
@@ -88,8 +93,12 @@ async function operation(
       return { line, verb, key };
     case "put":
     case "append":
-    case "upsert":
-      return { line, verb, key, ...(await rowsOf(rest, around)) };
+    case "upsert": {
+      const input = inputOf(rest, around);
+      // This only finds mistakes. The rows are read again once their table is known.
+      await input();
+      return { line, verb, key, input };
+    }
     case "expect":
       return { line, verb, key, expectation: await expectation(rest, around) };
     default:
@@ -99,32 +108,30 @@ async function operation(
 
 async function expectation(text: string, around: Surroundings): Promise<Expectation> {
   const [kind, rest] = word(text, "absent, exists, version or rows");
-  if (kind === "rows") return { kind, rows: (await rowsOf(rest, around)).rows };
+  if (kind === "rows") return { kind, rows: await inputOf(rest, around)() };
   if (kind === "version" && /^[1-9]\d*$/.test(rest)) return { kind, version: Number(rest) };
   if ((kind === "absent" || kind === "exists") && rest === "") return { kind };
   throw new Mistake(`${JSON.stringify(text)} is not one of absent, exists, version VERSION, rows ROWS`);
 }
 
-async function rowsOf(text: string, around: Surroundings): Promise<{ rows: RecordBatch; input: RowsInput }> {
-  const input = inputOf(text, around);
-  return { rows: await input(), input };
-}
-
 /** @throws Mistake if the text is neither rows nor the name of a file */
-function inputOf(text: string, { schema, directory }: Surroundings): RowsInput {
+function inputOf(text: string, { schema, directory, location }: Surroundings): RowsInput {
   const named = schema === undefined ? undefined : schemaText(schema);
   if (text.startsWith("@")) return wholeInput(resolve(directory, text.slice(1)), { schema: named });
   checkRows(text, schema);
-  return async (into, isPartial) => {
+  return async (into, isPartial, { table, onLocations } = {}) => {
+    onLocations?.((row) => `${location}, row ${row + 1}`);
     try {
       if (schema !== undefined || into === undefined) {
-        const rows = await jsonRows(text, { schema });
+        const rows = await jsonRows(text, { schema, table });
         return into === undefined ? rows : fitRows(rows, into, { isPartial });
       }
       return narrowed(await jsonRows(text, { schema: widestSchema(into), schemaOf: "key", isPartial }));
     } catch (error) {
       if (!(error instanceof FileError) || !(error.cause instanceof Error)) throw error;
-      throw new Mistake(error.cause.message);
+      // While the script is parsed, there is no table yet, and the caller adds the line.
+      if (table === undefined) throw new Mistake(error.cause.message);
+      throw new FileError("KHONSU_SCRIPT_INVALID", `Cannot run ${location}: ${error.cause.message}`);
     }
   };
 }

@@ -3,18 +3,22 @@
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { holdsText } from "@khonsu/core/internal";
 import { batchTableOf } from "@khonsu/core/tables";
-import type { RowsInput } from "@khonsu/files";
+import type { LocationOf, TargetTable } from "@khonsu/files/internal";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/values";
 import colors from "picocolors";
+import type { CascadeFlags } from "../../commands/options.ts";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
-import { storedColumns } from "../tables/stored-columns.ts";
+import { CascadeGuard } from "../tables/cascade-guard.ts";
+import { explainRefusal, type RefusedLoad } from "../tables/load-refusal.ts";
+import type { LocatedRows } from "../tables/refused-rows.ts";
+import { columnsOf, storedTable } from "../tables/stored-columns.ts";
+import { DEFAULT_KEY, type StoredTable, targetTable } from "../tables/target-table.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
-export interface RunOptions {
+export interface RunOptions extends CascadeFlags {
   readonly isolation: IsolationLevel;
   readonly onConflict: "fail" | "ignore" | "replace" | "append";
   readonly format: "json" | "table";
@@ -32,62 +36,115 @@ export async function runScript(
   script: Script,
   options: RunOptions,
 ): Promise<ScriptResult> {
-  const tables = await tablesOf(store, script);
+  const writes = await writesOf(store, script);
   try {
-    return await runOnce(store, script, options, tables, false);
+    return await runOnce(store, script, options, writes, false).catch((error: unknown) => {
+      if (codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
+      // Reading keys for their column types makes transactions wait for each other. It happens only after an
+      // attempt that failed because of the types.
+      return runOnce(store, script, options, writes, true);
+    });
   } catch (error) {
-    if (codeOf(error) !== "KHONSU_SCHEMA_MISMATCH") throw error;
+    throw await explainRefusal(error, refusedIn([...writes.values()], error));
   }
-  // Reading keys for their column types makes transactions wait for each other. It happens only after an
-  // attempt that failed because of the types.
-  return runOnce(store, script, options, tables, true);
 }
 
-/** The columns that the rows of each operation have to fit, for the check of their text. */
-type Tables = ReadonlyMap<ScriptStep, Schema | undefined>;
+/** The rows of an operation, read for the table that they go to. */
+interface Write extends LocatedRows {
+  /** The rows of the latest attempt. */
+  batch: RecordBatch;
+  /** The rows with their own types. */
+  readonly given: RecordBatch;
+  readonly key: string;
+  /** The table before the script, if the rows have to fit its columns. */
+  readonly kept: StoredTable | undefined;
+  readonly table: TargetTable;
+}
 
-async function tablesOf(store: StoreClient, script: Script): Promise<Tables> {
+type Writes = ReadonlyMap<ScriptStep, Write>;
+
+async function writesOf(store: StoreClient, script: Script): Promise<Writes> {
   const [deleted, replaced] = [new Set<string>(), new Set<string>()];
-  const writes = script.flatMap((operation) => {
+  const steps = script.flatMap((operation) => {
     const { key, verb } = operation;
     if (verb === "delete") deleted.add(key);
     if (verb === "put") replaced.add(key);
-    const mayMatter =
-      "rows" in operation && !deleted.has(key) && operation.rows.schema.fields.some(holdsText);
-    return mayMatter ? { operation, adds: !replaced.has(key) } : [];
+    return "input" in operation ? { operation, isDeleted: deleted.has(key), adds: !replaced.has(key) } : [];
   });
-  if (writes.length === 0) return new Map();
-  const schemas = await store.transact(
-    (tx) => Promise.all(writes.map(({ operation, adds }) => storedColumns(tx, operation.key, adds))),
+  const writes = new Map<ScriptStep, Write>();
+  if (steps.length === 0) return writes;
+  const stored = await store.transact(
+    (tx) =>
+      Promise.all(
+        steps.map(({ operation, isDeleted, adds }) =>
+          isDeleted ? undefined : storedTable(tx, operation.key, adds),
+        ),
+      ),
     { readOnly: true, isolation: "repeatable-read" },
   );
-  return new Map(writes.map(({ operation }, i) => [operation, schemas[i]]));
+  for (const [i, { operation }] of steps.entries()) {
+    const { input, key, verb } = operation;
+    const kept = stored[i];
+    const table = targetTable({ kept, key: verb === "upsert" ? [DEFAULT_KEY] : undefined });
+    let locationOf: LocationOf;
+    const onLocations = (ofRows: LocationOf): void => {
+      locationOf = ofRows;
+    };
+    const batch = await input(undefined, true, { table, onLocations });
+    writes.set(operation, { key, kept, table, batch, given: batch, locationOf: locationOf! });
+  }
+  return writes;
+}
+
+/** The writes to the table that an error names. An error without one can only be about the sole table. */
+function refusedIn(writes: readonly Write[], error: unknown): RefusedLoad | undefined {
+  const keys = new Set(writes.map(({ key }) => key));
+  const name =
+    (error as { table?: string } | undefined)?.table ?? (keys.size === 1 ? writes[0]!.key : undefined);
+  const rows = writes.filter(({ key }) => key === name);
+  if (rows.length === 0) return undefined;
+  const { batch, kept, key } = rows[0]!;
+  return {
+    table: {
+      name: key,
+      schema: kept?.schema ?? batch.schema,
+      definition: kept?.definition,
+      keyColumn: DEFAULT_KEY,
+    },
+    columns: rows.length === 1 ? (batch.schema.names as string[]) : [],
+    rows: () => rows,
+  };
 }
 
 /** @param fits whether added rows are converted to the key's column types */
 async function runOnce(
   store: StoreClient,
   script: Script,
-  { isolation, onConflict, format }: RunOptions,
-  tables: Tables,
+  { isolation, onConflict, format, cascade = false }: RunOptions,
+  rows: Writes,
   fits: boolean,
 ): Promise<ScriptResult> {
   const writes = script.some(({ verb }) => ["put", "append", "upsert", "delete"].includes(verb));
+  const cascades = new CascadeGuard(cascade);
   let committed: CommitTimestamp | undefined;
   const output = await store.transact(
     async (tx) => {
       tx.onCommit((timestamp) => {
         committed = timestamp;
       });
-      const lines: string[] = [];
-      for (const operation of script) {
-        for (const found of await carryOut(tx, operation, tables.get(operation), fits))
-          lines.push(show(operation, found, format));
-      }
-      return lines;
+      const run = async (): Promise<string[]> => {
+        const lines: string[] = [];
+        for (const operation of script) {
+          for (const found of await carryOut(tx, operation, rows.get(operation), fits))
+            lines.push(show(operation, found, format));
+        }
+        return lines;
+      };
+      return await (writes ? cascades.run(tx, run) : run());
     },
     { isolation, onConflict, readOnly: !writes },
   );
+  cascades.report();
   return { output, committed: writes ? committed : undefined };
 }
 
@@ -103,7 +160,7 @@ interface Found {
 async function carryOut(
   tx: TransactionContext,
   operation: ScriptStep,
-  table: Schema | undefined,
+  write: Write | undefined,
   fits: boolean,
 ): Promise<readonly Found[]> {
   const { key } = operation;
@@ -113,13 +170,15 @@ async function carryOut(
     case "scan":
       return scan(tx, key);
     case "put":
-      tx.write(key, withCheckedText(operation.rows, table));
-      return [];
     case "append":
     case "upsert": {
-      const { input, rows, verb } = operation;
-      const fitting = fits ? await rowsFor(tx, key, rows, input, verb === "append") : rows;
-      tx[verb](key, withCheckedText(fitting, table));
+      const { input, verb } = operation;
+      const { kept, locationOf, table } = write!;
+      const into = !fits ? undefined : verb === "put" ? columnsOf(kept) : await columnsNow(tx, key);
+      // An upsert would set missing columns to null in existing rows.
+      const fitting = into === undefined ? write!.given : await input(into, verb !== "upsert", { table });
+      write!.batch = withCheckedText(fitting, kept?.schema, locationOf);
+      tx[verb === "put" ? "write" : verb](key, write!.batch);
       return [];
     }
     case "delete":
@@ -192,20 +251,8 @@ function show({ line, verb }: ScriptStep, { key, rows }: Found, format: "json" |
   return `${title}\n${tableText(rows, process.stdout.isTTY ? { width: process.stdout.columns, rowsMax: 40 } : {})}`;
 }
 
-/**
- * Converts the rows to the key's column types, as the transaction sees them.
- *
- * @param isPartial whether the rows may lack columns. An upsert would set these to null in existing rows.
- */
-async function rowsFor(
-  tx: TransactionContext,
-  key: string,
-  rows: RecordBatch,
-  input: RowsInput,
-  isPartial: boolean,
-): Promise<RecordBatch> {
+/** The key's columns, as the transaction sees them. */
+async function columnsNow(tx: TransactionContext, key: string): Promise<Schema | undefined> {
   const there = await tx.read(key);
-  if (there === undefined) return rows;
-  const metadata = await batchTableOf(tx, key)?.metadata();
-  return input(withDefaultsOf(there.schema, metadata?.definition), isPartial);
+  return there && withDefaultsOf(there.schema, (await batchTableOf(tx, key)?.metadata())?.definition);
 }

@@ -3,18 +3,23 @@ import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { transferOf } from "@khonsu/core/tables";
 import { withDefaultsOf } from "@khonsu/files/values";
+import type { StoredTable } from "./target-table.ts";
 
 /**
- * The columns of the table, if the write keeps them.
+ * The table, if the write keeps its columns.
  *
  * @param tx a transaction other than that of the write, which would otherwise conflict with every writer
  * @param adds whether the write appends or upserts. Any other keeps only the columns of a declared table.
  */
-export async function storedColumns(
+export async function storedTable(
   tx: TransactionContext,
   key: string,
   adds: boolean,
-): Promise<Schema | undefined> {
-  const [table] = await transferOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY });
+): Promise<StoredTable | undefined> {
+  return (await transferOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY }))[0];
+}
+
+/** The schema to convert rows to. */
+export function columnsOf(table: StoredTable | undefined): Schema | undefined {
   return table && withDefaultsOf(table.schema, table.definition);
 }

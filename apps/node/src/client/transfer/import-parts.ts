@@ -9,6 +9,7 @@ import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
+import type { CascadeGuard } from "../tables/cascade-guard.ts";
 import { type ImportNote, noteKey, otherImport, readNote, writeNote } from "./import-note.ts";
 import { lengthOf, type Part, piecesOf } from "./pieces.ts";
 
@@ -20,6 +21,8 @@ export interface ImportOptions {
   /** The advice if a key exists, for a command with other options than `import`. */
   readonly remedy?: string;
   readonly restart?: true;
+  /** Default: a replaced parent cascades without a word. */
+  readonly cascades?: CascadeGuard | undefined;
   /** Runs after the last part, while an interruption can still be resumed. It receives the written keys. */
   readonly finish?: ((keys: ReadonlySet<string>) => Promise<void>) | undefined;
 }
@@ -133,7 +136,10 @@ export class Import {
       try {
         for (const { part: piece, end } of piecesOf(part, this.#done.rows, this.#pieceBytes)) {
           const next = end === length ? { parts: this.#part + 1, rows: 0 } : { parts: this.#part, rows: end };
-          await this.#commit([...piece.keys()], next, (tx, fits) => this.#write(tx, piece, fits));
+          await this.#commit([...piece.keys()], next, (tx, fits) => {
+            const write = () => this.#write(tx, piece, fits);
+            return this.#options.cascades?.run(tx, write) ?? write();
+          });
           this.#done = next;
           for (const [key, { numRows }] of piece) this.#count(key, numRows);
         }

@@ -6,6 +6,7 @@
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, gatherRows } from "@khonsu/core/values";
 import { FileError } from "@khonsu/files";
+import { matchNames } from "@khonsu/files/internal";
 import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/values";
 
 /** Every part has `rows` rows, except for the last one. */
@@ -44,12 +45,12 @@ export function groupBy(
   column: string,
   prefix: string,
 ): ReadonlyMap<string, RecordBatch> {
-  const at = batch.schema.fields.findIndex(({ name }) => name === column);
+  const found = batch.schema.fields.map(({ name }) => name);
+  const at = matchNames(found, [column]).indexOf(column);
   if (at < 0) {
-    const names = batch.schema.fields.map(({ name }) => name).join(", ");
     throw new FileError(
       "KHONSU_FILE_INVALID",
-      `There is no column ${JSON.stringify(column)} to split by, only ${names}`,
+      `There is no column ${JSON.stringify(column)} to split by, only ${found.join(", ")}`,
     );
   }
   const read = columnReaders(batch)[at]!;

@@ -1,6 +1,5 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` created. */
 import { checkKey } from "@khonsu/core";
-import type { Schema } from "@khonsu/core/apache-arrow";
 import { FileError } from "@khonsu/files";
 import { type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
@@ -9,6 +8,9 @@ import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
 import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
+import { CascadeGuard } from "../tables/cascade-guard.ts";
+import { columnsOf, storedTable } from "../tables/stored-columns.ts";
+import { type StoredTable, targetTable } from "../tables/target-table.ts";
 import { listOfExport, readExported } from "./export-directory.ts";
 import { noteKey, sourceOf } from "./import-note.ts";
 import { type Imported, importParts, type Part } from "./import-parts.ts";
@@ -18,7 +20,7 @@ import { deleteLaterParts, findOtherKey } from "./replaced-keys.ts";
 
 type Options = Pick<
   ImportFlags,
-  "prefix" | "rows" | "by" | "exists" | "restart" | "inputFormat" | "schema" | keyof TextFlags
+  "prefix" | "rows" | "by" | "exists" | "restart" | "cascade" | "inputFormat" | "schema" | keyof TextFlags
 >;
 
 /**
@@ -46,18 +48,20 @@ export async function runImport(
   const phase = progress.begin(`Importing ${list === undefined ? titleOf(files) : first}`, total);
   const parts =
     list === undefined
-      ? readParts(files, options, await schemaThere(store, options), (bytes) => phase.update(bytes))
+      ? readParts(files, options, await tableThere(store, options), (bytes) => phase.update(bytes))
       : readExported(first, options.prefix);
   const isNumbered = list === undefined && options.by === undefined;
   const finish = (keys: ReadonlySet<string>): Promise<void> =>
     finishReplacing(store, options.prefix, keys, isNumbered);
+  const cascades = new CascadeGuard(options.cascade === true);
   try {
     return await importParts(store, parts, source, {
       ...options,
-      ...(options.exists === "replace" && { finish }),
+      ...(options.exists === "replace" && { finish, cascades }),
     });
   } finally {
     phase.end();
+    cascades.report();
   }
 }
 
@@ -129,38 +133,45 @@ async function noteOf(files: readonly ListedFile[], options: Options): Promise<s
   );
 }
 
-/** The columns that rows are appended to: those of the first existing key. */
-async function schemaThere(store: StoreClient, { prefix, exists, by }: Options): Promise<Schema | undefined> {
-  if (exists !== "append") return undefined;
+/** The first existing key, if the import keeps its columns. It stands for all others. */
+async function tableThere(
+  store: StoreClient,
+  { prefix, exists, by }: Options,
+): Promise<StoredTable | undefined> {
+  if (exists === "fail") return undefined;
   return store.transact(
     async (tx) => {
-      if (by === undefined) return (await tx.read(keyOfPart(prefix, 0)))?.schema;
-      for await (const [, rows] of tx.scan({ prefix, limit: 1 })) return rows.schema;
+      if (by === undefined) return storedTable(tx, keyOfPart(prefix, 0), exists === "append");
+      for await (const [key] of tx.scan({ prefix, limit: 1 }))
+        return storedTable(tx, key, exists === "append");
       return undefined;
     },
     { readOnly: true },
   );
 }
 
-/** @param into the columns of the existing keys; text is converted directly to their types */
+/** @param there stands for the existing keys. Appended text is converted directly to its types. */
 async function* readParts(
   files: readonly ListedFile[],
   options: Options,
-  into: Schema | undefined,
+  there: StoredTable | undefined,
   onRead: (bytes: number) => void,
 ): AsyncGenerator<Part> {
   const { rows, by, prefix, inputFormat: format } = options;
   const named = options.schema === undefined ? undefined : parseSchema(options.schema);
+  const into = options.exists === "append" ? columnsOf(there) : undefined;
   const types =
     named === undefined && into !== undefined
       ? ({ schema: into, schemaOf: "key", isPartial: true } as const)
       : { schema: named };
   let total = 0;
   const read = new Map<string, number>();
+  const table = targetTable({ kept: there, key: by === undefined ? undefined : [by], schema: named });
   const batches = readListed(files, {
     ...textFlags(options),
     ...types,
     format,
+    table,
     onRead: (bytes, path) => {
       total += bytes - (read.get(path) ?? 0);
       read.set(path, bytes);

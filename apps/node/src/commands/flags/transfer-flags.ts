@@ -1,6 +1,6 @@
 /** The options of `khonsu scan`, `export` and `import`, for the commands and for the code that runs them. */
 
-import type { ConnectionFlags, InputFlags, OutputFlags, SelectionFlags } from "../options.ts";
+import type { CascadeFlags, ConnectionFlags, InputFlags, OutputFlags, SelectionFlags } from "../options.ts";
 import type { ConsistencyFlags } from "./consistency-flags.ts";
 
 export interface ScanFlags extends ConnectionFlags, ConsistencyFlags, OutputFlags, SelectionFlags {
@@ -19,7 +19,7 @@ export interface ExportFlags extends ConnectionFlags, ConsistencyFlags, Selectio
   readonly quiet?: true;
 }
 
-export interface ImportFlags extends ConnectionFlags, InputFlags {
+export interface ImportFlags extends CascadeFlags, ConnectionFlags, InputFlags {
   readonly prefix: string;
   readonly rows: number;
   readonly by?: string;
