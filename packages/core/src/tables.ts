@@ -151,6 +151,7 @@ export {
   type TableChange,
   wantedOf,
 } from "./table/table-change.ts";
+export { nextStep, StepVersions, versionAfterSteps } from "./transaction/step-versions.ts";
 export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";

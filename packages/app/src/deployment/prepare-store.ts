@@ -6,6 +6,7 @@
 import { date, rowType, type TransactionContext } from "@khonsu/core";
 import { Utf8 } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
+import { nextStep } from "@khonsu/core/tables";
 import type { App, Migration, TableTypes } from "../definition.ts";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import { prepareOutcomes } from "../execution/outcomes.ts";
@@ -79,15 +80,29 @@ async function migrate({ migrations, tables }: App, deployment: Deployment): Pro
     } catch (error) {
       const leniency = moreLenient(declarations.leniency, error);
       if (leniency === undefined) {
-        // The failure of the later migration is the one to report.
-        if (deployment.keepsProgress && reached > 0)
-          await commitAll(pending, declarations, deployment, reached).catch(() => {});
+        if (deployment.keepsProgress) await commitFirst(pending, declarations, deployment, reached);
         throw error;
       }
       // A description counts the rows, so in the deployment's transaction it would conflict with all writers.
       const stored = await transact(deployment, (tx) => describeTables(tx, tables));
       declarations = new Declarations(tables, leniency, stored);
     }
+  }
+}
+
+/**
+ * Commits the migrations before one that has failed. Never rejects, since that failure is the one to report.
+ * A cluster checks the condition of a write only at the commit, so an earlier migration may be at fault.
+ */
+async function commitFirst(
+  pending: Migrations,
+  declarations: Declarations,
+  deployment: Deployment,
+  reached: number,
+): Promise<void> {
+  for (let count = reached; count > 0; count--) {
+    const code = await commitAll(pending, declarations, deployment, count).then(() => undefined, codeOf);
+    if (code !== "KHONSU_VERSION_MISMATCH") return;
   }
 }
 
@@ -99,13 +114,18 @@ async function commitAll(
   count = pending.length,
 ) {
   const commit = async (body: (tx: TransactionContext) => Promise<string[]>, maxRetries?: number) => {
-    for (const name of await transact(deployment, body, maxRetries))
+    const inSteps = async (tx: TransactionContext): Promise<string[]> => {
+      await nextStep(tx);
+      return body(tx);
+    };
+    for (const name of await transact(deployment, inSteps, maxRetries))
       deployment.environment.onEvent({ kind: "migrated", name });
   };
   const declare = async (tx: TransactionContext): Promise<string[]> => {
     await tx.defineTable(MIGRATIONS, MigrationRow);
     // If another node has run them all, the tables already have their final form.
     if ((await pendingOf(tx, pending)).length > 0) await declarations.declareEarly(tx);
+    await nextStep(tx);
     return [];
   };
   const run = async (tx: TransactionContext, some: Migrations): Promise<string[]> => {
@@ -115,6 +135,7 @@ async function commitAll(
       deployment.onMigration?.(name);
       await tx.table(MIGRATIONS, MigrationRow).insert({ name, ranAt: new Date(wallClock()) });
       await runMigration(migration, tx, declarations);
+      await nextStep(tx);
       names.push(name);
     }
     if (some.at(-1) === pending.at(-1)) await declarations.declareFinally(tx);

@@ -32,6 +32,7 @@ import {
   isGuarded,
   type ListOptions,
   type LoadOptions,
+  layoutOf,
   listWithPartitions,
   loadRows,
   needsRules,
@@ -39,6 +40,7 @@ import {
   ownRowType,
   partitionNameOf,
   type SomeRowType,
+  StepVersions,
   type StoredKey,
   strictDefineOf,
   type TableChange,
@@ -46,6 +48,7 @@ import {
   type TableSummary,
   type TransactionRules,
   tableOfKey,
+  versionAfterSteps,
   wantedOf,
 } from "@khonsu/core/tables";
 import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
@@ -211,10 +214,15 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
   }
 
   async #version(key: string): Promise<CommitTimestamp | undefined> {
-    this.#state.checkUsable(this.#scope);
-    const seen = await this.#state.committedVersion(key);
-    if (isMarker(this.#state, key)) throw notForPartitions(key, "version");
-    return isPresent(seen) ? seen.version : undefined;
+    const state = this.#state;
+    state.checkUsable(this.#scope);
+    const seen = await state.committedVersion(key);
+    const isPartitioned = StepVersions.of(state.writes)?.has(key)
+      ? layoutOf(key, (await state.operations.read(async () => ownMetadata(state, key)))?.definition) !==
+        undefined
+      : isMarker(state, key);
+    if (isPartitioned) throw notForPartitions(key, "version");
+    return versionAfterSteps(state.writes, key, isPresent(seen) ? seen.version : undefined);
   }
 
   /**

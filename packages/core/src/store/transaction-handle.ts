@@ -16,6 +16,7 @@ import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-c
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import { isResolverRunning } from "../transaction/resolver.ts";
 import { requestRetry, runNested, runOrElse } from "../transaction/scopes.ts";
+import { StepVersions } from "../transaction/step-versions.ts";
 import type { RowTableContext, TableDescription } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { ScopedState, TransactionStatus } from "../transaction/transaction-state.ts";
@@ -326,6 +327,16 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     const { state, scope } = this;
     state.checkUsable(scope);
     return state.writes instanceof WriteSet ? new WriteWatch(state, scope, state.writes) : undefined;
+  }
+
+  /** @internal */
+  nextStep(): Promise<void> {
+    const { state } = this;
+    state.checkUsable(this.scope);
+    return state.afterOperations(async () => {
+      const { writes } = state;
+      if (writes instanceof WriteSet) (StepVersions.of(writes) ?? new StepVersions(writes)).endStep();
+    });
   }
 
   [Symbol.dispose](): void {

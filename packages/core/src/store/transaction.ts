@@ -66,6 +66,7 @@ import {
   timestampOf,
 } from "../transaction/reads.ts";
 import { scan } from "../transaction/scan.ts";
+import { versionAfterSteps } from "../transaction/step-versions.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import type {
   BatchInput,
@@ -173,7 +174,7 @@ export class Transaction extends TransactionHandle implements OpenTransaction {
     this.#state.checkUsable(this.#scope);
     const version = readCommitted(this.#state, key);
     refusePartitioned(this.#state, key, "version");
-    return timestampOf(this.#state, version);
+    return versionAfterSteps(this.#state.writes, key, timestampOf(this.#state, version));
   }
 
   /**

@@ -21,7 +21,7 @@ export interface Overwritten {
 }
 
 /** An entry of an embedded store has an `operation`, and one of a cluster an `intent`. */
-interface AnyEntry {
+export interface AnyEntry {
   readonly key: string;
   readonly operation?: unknown;
   readonly intent?: { readonly rows?: MergeOperation; readonly added?: AddedBatch };
@@ -127,7 +127,7 @@ export class WriteWatch implements WriteListener {
 }
 
 /** The rows that an entry adds to the former write of its key. Undefined if it may change any row. */
-function lastStepOf({ operation, intent }: AnyEntry): RowBuffer | AddedBatch | undefined {
+export function lastStepOf({ operation, intent }: AnyEntry): RowBuffer | AddedBatch | undefined {
   if (operation instanceof RowBuffer) return operation;
   const last = operation instanceof OwnValue ? operation.steps : (operation ?? intent?.rows ?? intent);
   if (!(last instanceof MergeOperation)) return intent?.added;

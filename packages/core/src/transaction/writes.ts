@@ -15,6 +15,7 @@ import { altersWrite, type ConflictPolicy, type Entry, failOnConflict } from "./
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
 import { checkExpectation, mergePolicy } from "./options.ts";
 import { definingValue, noteRefusal, readCommitted, timestampOf } from "./reads.ts";
+import { versionAfterSteps } from "./step-versions.ts";
 import type { WriteOptions } from "./transaction-context.ts";
 import { BufferedRows, type TransactionState } from "./transaction-state.ts";
 
@@ -203,7 +204,8 @@ function expect(state: TransactionState, key: string, options: WriteOptions): Ex
   if (ifAbsent !== true && ifVersion === undefined) return undefined;
   // A program that catches the mismatch has not seen the value, so its baseline must not move (RW-11).
   const timestamp = timestampOf(state, readCommitted(state, key, true));
-  if (timestamp !== ifVersion) throw versionMismatch(key, ifVersion, timestamp);
+  const found = versionAfterSteps(state.writes, key, timestamp);
+  if (found !== ifVersion) throw versionMismatch(key, ifVersion, found);
   if (state.active.isReadCommitted) state.host.manager.reads.noteReadTime(state.active, key, false);
-  return ifVersion === undefined ? { kind: "absent" } : { kind: "version", timestamp: ifVersion };
+  return timestamp === undefined ? { kind: "absent" } : { kind: "version", timestamp };
 }

@@ -3,7 +3,7 @@ import type { WriteOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { checkCount } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { declaredTable, type TableDefinition, withDefinition } from "@khonsu/core/tables";
+import { declaredTable, StepVersions, type TableDefinition, withDefinition } from "@khonsu/core/tables";
 import { checkExpectation, mergePolicy } from "@khonsu/core/transactions";
 import type { StoredValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
@@ -34,7 +34,9 @@ export function putOf(
     const isRedefined = value !== undefined && state.writes.get(key)?.ownsDefinition === true;
     const own = isRedefined ? ownValue(state, key, value) : value;
     const intent = own === undefined ? ({ kind: "delete" } as const) : ({ kind: "put", value: own } as const);
-    state.setWrite(key, intent, policy, { expected, isContinued: false });
+    const isDecided =
+      expected !== undefined && StepVersions.of(state.writes)?.decides(key, expected || undefined);
+    state.setWrite(key, intent, policy, { expected: isDecided ? undefined : expected, isContinued: false });
   };
 }
 
