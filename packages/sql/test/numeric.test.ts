@@ -1,7 +1,8 @@
 /** NUMERIC without a precision stores a value exactly, or refuses it (SQ-23). */
 import { decimal, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
+import { Engine } from "../src/engine/engine.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { db, session, ask, run } = await fixture();
@@ -59,6 +60,11 @@ test("text is checked before the engine casts it to the type of another value", 
   await expect(ask("update t set n = coalesce(?, n)", ["1e-11"])).rejects.toMatchObject(TOO_FINE);
 });
 
+test("a floating-point number gets no digits that its text lacks", async () => {
+  await ask("update t set n = 0.1::real");
+  expect(await ask("select n::text from t")).toBe("0.1000000000");
+});
+
 test("all digits of a large number are kept", async () => {
   const large = "1234567890123456789012345678.1234567891";
   await ask(`insert into t values (2, ${large}000, null), (3, -12345678901234567891e-5, null)`);
@@ -108,7 +114,10 @@ test("a precision rounds, also where the type is the same", async () => {
 test("a quotient is rounded, and products of everyday numbers fit", async () => {
   await ask("update t set n = n / 3");
   expect(await ask("select n::text from t")).toBe("33.3333333333");
-  await expect(ask("update t set n = n * 1.19")).rejects.toMatchObject(TOO_FINE);
+  await expect(ask("update t set n = n / 1e15")).rejects.toMatchObject(TOO_FINE);
+  await expect(ask("update t set n = n * 1.19")).rejects.toThrow(
+    /^39.666666666627 has more than 10 digits.*"n"/,
+  );
   await ask("update t set n = round(n * 1.19, 2)");
   expect(await ask("select (n * n * 1000000000)::bigint, (n * n * n)::int from t")).toBe(
     "1573708900000,62429",
@@ -127,6 +136,9 @@ test.each([
   ["pi()::numeric", "3.1415926536"],
   ["round((n * 0.123456789012345)::numeric, 2)", "12.35"],
   ["try_cast(other || '0000000001' as numeric)", "null"],
+  ["1e22::double::numeric", "10000000000000000000000.0000000000"],
+  ["other like (0.5 + 0)::numeric::text", "false"],
+  ["rank() over (order by other::numeric)", "1"],
   ["null::numeric", "null"],
 ])("the cast %s gives %s", async (expression, value) => {
   expect(await ask(`select (${expression})::text as numeric from t`)).toBe(value);
@@ -151,4 +163,23 @@ test("programs and ingests cannot round either", async () => {
   await expect(session.ingest(target, batch.schema, batches())).rejects.toMatchObject(TOO_FINE);
   await expect(ask("update t set n = 1e-11")).rejects.toMatchObject(TOO_FINE);
   expect(await ask("select n::text from t where id > 1")).toBe("0.0000580000");
+});
+
+test("a cast keeps the name of its column short", async () => {
+  const { schema } = await session.prepare("select (id::numeric + abs(id)::numeric)::numeric from t");
+  const cast = (operand: string) => `CAST(${operand} AS DECIMAL(38, 10))`;
+  expect(schema.names).toEqual([cast(`(${cast("id")} + ${cast("abs(id)")})`)]);
+});
+
+test("the engine gets no check for the values of an INSERT that are known to fit", async () => {
+  await ask("create or replace table u (id int primary key, n numeric, ns numeric[])");
+  const call = vi.spyOn(Engine.prototype, "call");
+  const text = "insert into u values (1, ?, ?), (2, '1.5'::numeric, '[0.5, null]') on conflict do nothing";
+  await ask(text, ["0.5", ["1.5"]]);
+  expect(
+    JSON.stringify(call.mock.calls.map(([, request]) => (request as { text?: string }).text)),
+  ).not.toContain("lambda");
+  call.mockRestore();
+  const doubles = rows("a: float64, b: list<int32>", { a: 1e-12, b: [] });
+  await expect(run(text, doubles)).rejects.toMatchObject(TOO_FINE);
 });

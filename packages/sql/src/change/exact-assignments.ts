@@ -1,4 +1,5 @@
 /** Keeps a change from rounding the values that it assigns to a NUMERIC without a precision (SQ-23). */
+import type { DataType } from "@khonsu/core/apache-arrow";
 import type { PlannedTarget } from "../query/planned-table.ts";
 import { SqlError } from "../sql-error.ts";
 import type { Column } from "../tables/columns.ts";
@@ -6,18 +7,27 @@ import { assignmentsIn, engineTokens, sourceIndex } from "../text/change-target.
 import { unsupported } from "../text/check-statement.ts";
 import { isSameName, itemsOf, outermost } from "../text/clauses.ts";
 import { conflictClause } from "../text/conflict-clause.ts";
+import { ConstantReader } from "../text/constants.ts";
 import { around, type Edit, edited } from "../text/edits.ts";
 import { divides, literalIn } from "../text/numeric-casts.ts";
 import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
-import { digitsOf, scaleCheck, scaleIn, tooManyDecimals } from "../values/exact-numeric.ts";
+import { allFit, digitsOf, scaleCheck, scaleIn, tooManyDecimals, typeFits } from "../values/exact-numeric.ts";
 
 const CHOICES = ["coalesce", "ifnull", "greatest", "least"];
 
 type Checked = Pick<Column, "name" | "type" | "isExact">;
 
-/** @throws SqlError `KHONSU_SQL_INVALID` for a literal that does not fit */
-export function withExactAssignments(target: PlannedTarget): PlannedTarget {
+type TypeOf = (parameter: Token) => DataType | undefined;
+
+/**
+ * @param typeOfParameter gives the type of the values that it has in this run
+ * @throws SqlError `KHONSU_SQL_INVALID` for a literal that does not fit
+ */
+export function withExactAssignments(
+  target: PlannedTarget,
+  typeOfParameter: (name: string) => DataType | undefined,
+): PlannedTarget {
   const { kind, form, table } = target;
   if (kind === "delete" || kind === "truncate" || !table.columns.some(({ isExact }) => isExact))
     return target;
@@ -31,8 +41,13 @@ export function withExactAssignments(target: PlannedTarget): PlannedTarget {
   const { tokens, nameIndex } = engineTokens(target);
   const { index } = conflictClause(tokens);
   const columns = target.listed?.map((name) => columnNamed(name)!) ?? table.columns;
+  const constants = new ConstantReader(target.text, tokens);
+  const typeOf: TypeOf = (token) => {
+    const constant = constants.at([token], 0)?.constant;
+    return constant && "parameter" in constant ? typeOfParameter(constant.parameter) : undefined;
+  };
   const edits = [
-    ...sourceEdits(columns, tokens.slice(sourceIndex(tokens, nameIndex), index)),
+    ...sourceEdits(columns, tokens.slice(sourceIndex(tokens, nameIndex), index), typeOf),
     ...ofAssignments(tokens.slice(index)),
   ];
   return { ...target, text: edited(target.text, edits) };
@@ -49,7 +64,7 @@ function valueEdits(column: Checked | undefined, value: readonly Token[]): reado
   const literal = literalIn(value);
   if (literal === undefined || digitsOf(literal) === undefined)
     return around(value, ...checkOf(column, value));
-  // A dump has too many literals for a check in the engine.
+  // As a number, it could be read as a floating-point one.
   checkLiteral(column, literal);
   return [{ start: value[0]!.start, end: value.at(-1)!.end, text: ` ${quotedText(literal)} ` }];
 }
@@ -61,7 +76,12 @@ function checkLiteral(column: Checked, literal: string): void {
 }
 
 function checkOf(column: Checked, value: readonly Token[]): readonly [string, string] {
-  return scaleCheck({ scale: scaleIn(column.type)!, owner: ownerOf(column), roundsFloats: divides(value) });
+  return scaleCheck({
+    scale: scaleIn(column.type)!,
+    owner: ownerOf(column),
+    isNested: !/^DECIMAL.*\)$/.test(column.type),
+    roundsFloats: divides(value) ? "large" : "none",
+  });
 }
 
 /** The engine casts the alternatives of a choice to one type, which may round a literal before the check. */
@@ -90,19 +110,42 @@ function assignmentEdits(columns: readonly (Column | undefined)[], value: readon
 }
 
 /** @param source the VALUES or the query of an INSERT */
-function sourceEdits(columns: readonly Column[], source: readonly Token[]): readonly Edit[] {
+function sourceEdits(columns: readonly Column[], source: readonly Token[], typeOf: TypeOf): readonly Edit[] {
   if (isWord(source[0], "default") || !columns.some(({ isExact }) => isExact)) return [];
   const inner = inParentheses(source);
-  if (inner !== undefined) return sourceEdits(columns, inner);
+  if (inner !== undefined) return sourceEdits(columns, inner, typeOf);
   const rows = isWord(source[0], "values") ? itemsOf(source.slice(1)).filter((row) => row.length > 0) : [];
   const lists = rows.flatMap((row) => [inParentheses(row)]).filter((list) => list !== undefined);
   if (lists.length > 0 && lists.length === rows.length)
-    return lists.flatMap((list) => itemsOf(list).flatMap((item, i) => valueEdits(columns[i], item)));
+    return lists.flatMap((list) =>
+      itemsOf(list).flatMap((item, i) =>
+        isKnownToFit(columns[i], item, typeOf) ? [] : valueEdits(columns[i], item),
+      ),
+    );
   const names = columns.map(({ name }) => quotedName(name));
   const values = columns.map((column, i) =>
     column.isExact ? `${checkOf(column, source).join(names[i])} AS ${names[i]}` : names[i],
   );
   return around(source, ` SELECT ${values.join(", ")} FROM (`, `) AS "khonsu:source"(${names.join(", ")}) `);
+}
+
+/** The engine takes milliseconds to bind a check, which the many values of one INSERT have to avoid. */
+function isKnownToFit(column: Column | undefined, value: readonly Token[], typeOf: TypeOf): boolean {
+  if (!column?.isExact) return true;
+  const scale = scaleIn(column.type)!;
+  const [first, second] = value;
+  if (first!.kind === "parameter" && second === undefined) {
+    const type = typeOf(first!);
+    return type !== undefined && typeFits(type, scale);
+  }
+  // A cast to a decimal adds no digit.
+  const isPlain = /^(::decimal\(\d+,\d+\)(\[\])*)?$/i.test(
+    value
+      .slice(1)
+      .map(({ text }) => text)
+      .join(""),
+  );
+  return first!.kind === "string" && isPlain && allFit(first!.text, scale);
 }
 
 /** The tokens within a pair of parentheses that encloses all others. */

@@ -192,7 +192,11 @@ async function runOn(
   starts: ReadonlyMap<number, number>,
 ): Promise<RecordBatch> {
   const { table } = target;
-  const checked = withExactAssignments(target);
+  const names = plan.parameters.names.map(String);
+  const checked = withExactAssignments(
+    target,
+    (name) => parameters?.schema.fields[names.indexOf(name)]?.type,
+  );
   const others = plan.tables.filter((each) => each !== plan.target!.table);
   const inputs = planned(await openInputs(cache, snapshot, others, { isQuery: false }));
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
@@ -204,12 +208,7 @@ async function runOn(
     lease?.release();
     inputs.release();
   };
-  const { setup, definition, fill, text } = scratchFor(
-    checked,
-    lease,
-    plan.parameters.names.map(String),
-    starts,
-  );
+  const { setup, definition, fill, text } = scratchFor(checked, lease, names, starts);
   const result = await runQuery(
     engine,
     text,

@@ -8,6 +8,7 @@ import { availableParallelism } from "node:os";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SqlError, type SqlErrorCode } from "../sql-error.ts";
+import { refusalIn } from "../values/exact-numeric.ts";
 import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
 import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
 
@@ -211,6 +212,6 @@ export function errorOf(fault: Fault): SqlError {
   const isMemory = type === "Out of Memory";
   const what = isMemory
     ? `The statement needs more memory than it may use: ${message.split("\n")[0]}`
-    : message;
+    : (refusalIn(message) ?? message);
   return new SqlError(CODES[type] ?? "KHONSU_SQL_INVALID", what, { position });
 }

@@ -1,6 +1,6 @@
 /** Gives NUMERIC without a precision its wide type, and keeps a cast to it from rounding (SQ-23). */
 import { SqlError } from "../sql-error.ts";
-import { digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
+import { allFit, digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
 import { DECIMAL_DIGITS_MAX } from "../values/scalar.ts";
 import { isName } from "./clauses.ts";
 import { around, type Edit } from "./edits.ts";
@@ -11,7 +11,7 @@ import { isSymbol, isWord, type Token } from "./tokens.ts";
 /** Words after which a bracket begins an operand, and not the arguments of a function or a subscript. */
 const BEFORE_OPERAND = [
   ..."select distinct all where having qualify on using by limit offset returning default from".split(" "),
-  ..."and or not between case when then else".split(" "),
+  ..."and or not between case when then else like ilike to escape zone".split(" "),
 ];
 /** Words within an operand that follow the call of an aggregate, or the first word of a type. */
 const CONTINUING = ["over", "filter", "within", "group", "precision", "varying"];
@@ -69,13 +69,15 @@ export function numericCasts(tokens: readonly Token[], isStored: boolean): reado
     const [start, end] = [operand[0]!.start, operand.at(-1)!.end];
     // The engine reads a number with an exponent as a floating-point one.
     if (own !== undefined) return void edits.push({ start, end, text: ` ${quotedText(literal!)}` });
-    if (operand.length === 1 && operand[0]!.kind === "string" && allFit(operand[0]!.text)) return;
+    if (operand.length === 1 && operand[0]!.kind === "string" && allFit(operand[0]!.text, NUMERIC_SCALE))
+      return;
     const first = call ?? range[0];
     if (isSymbol(tokens[first - 1], "(") && isWord(tokens[first - 2], "round", "trunc")) return;
     const [before, after] = scaleCheck({
       scale: NUMERIC_SCALE,
       owner: mayFail ? "NUMERIC" : undefined,
-      roundsFloats: !isStored || divides(operand),
+      isNested: type.length > 1,
+      roundsFloats: !isStored ? "all" : divides(operand) ? "large" : "none",
     });
     // The engine has to infer a type for a parameter, and text keeps all digits.
     const isParameter = operand.length === 1 && operand[0]!.kind === "parameter" && type.length === 1;
@@ -98,12 +100,6 @@ export function numericCasts(tokens: readonly Token[], isStored: boolean): reado
 }
 
 type Range = readonly [number, number];
-
-/** Whether the wide type holds all numbers in the text of an array. */
-function allFit(text: string): boolean {
-  const items = text.split(/[\s,[\]{}]+/).filter((item) => !/^(null)?$/i.test(item));
-  return items.every((item) => (digitsOf(item)?.decimals ?? Number.POSITIVE_INFINITY) <= NUMERIC_SCALE);
-}
 
 /** Undefined unless the text is a number. */
 function typeOfLiteral(text: string, position: number): string | undefined {

@@ -44,12 +44,26 @@ export function digitsOf(text: string): { readonly whole: number; readonly decim
   return { whole: Math.max(0, point - first), decimals: Math.max(0, end - point) };
 }
 
+/** Whether the text has only numbers that fit, alone or in an array. */
+export function allFit(text: string, scale: number): boolean {
+  const items = text.split(/[\s,"[\]{}]+/).filter((item) => !/^(null)?$/i.test(item));
+  return items.every((item) => (digitsOf(item)?.decimals ?? Number.POSITIVE_INFINITY) <= scale);
+}
+
+/** Whether a column with this scale holds all digits after the point of any value of the type. */
+export function typeFits(type: DataType, scale: number): boolean {
+  if (DataType.isList(type)) return typeFits(type.valueType, scale);
+  return DataType.isDecimal(type) ? type.scale <= scale : DataType.isInt(type) || DataType.isNull(type);
+}
+
 export interface ScaleCheck {
   readonly scale: number;
   /** Names the column or the type in the error. Undefined gives null instead of an error. */
   readonly owner: string | undefined;
-  /** Whether a floating-point number passes in any case. */
-  readonly roundsFloats: boolean;
+  /** Whether the numbers are in a list or a struct. The engine takes longer to bind that check. */
+  readonly isNested: boolean;
+  /** Which floating-point numbers pass although they are rounded. "large" ones do not become 0. */
+  readonly roundsFloats: "all" | "large" | "none";
 }
 
 /** The end of the error for a number that does not fit. */
@@ -59,19 +73,51 @@ export function tooManyDecimals(scale: number, owner: string): string {
 
 /**
  * The texts before and after an expression that check each number in its value. The expression is evaluated
- * once, and keeps its type.
+ * once. A single number becomes text, since the engine's cast of a floating-point one adds digits.
  */
-export function scaleCheck({ scale, owner, roundsFloats }: ScaleCheck): readonly [string, string] {
-  const [value, number] = [quotedName("khonsu:value"), quotedName("khonsu:number")];
+export function scaleCheck({ scale, owner, isNested, roundsFloats }: ScaleCheck): readonly [string, string] {
+  const [value, item] = [quotedName("khonsu:value"), quotedName("khonsu:item")];
+  const text = `${value}::VARCHAR`;
+  const number = isNested ? item : text;
   const part = (pattern: string) => `regexp_extract(${number}, ${quotedText(pattern)}, 1)`;
-  const decimals = `length(${part(String.raw`\.(\d*[1-9])`)}) - coalesce(TRY_CAST(${part("[eE](.*)")} AS BIGINT), 0)`;
-  const numbers = String.raw`regexp_extract_all(replace(${value}::VARCHAR, '_', ''), '[\d.]+([eE][-+]?\d+)?')`;
-  const misfit = `list_filter(${numbers}, lambda ${number}: ${decimals} > ${scale})[1]`;
-  const passes = `${roundsFloats ? `typeof(${value}) IN ('DOUBLE', 'FLOAT') OR ` : ""}${misfit} IS NULL`;
-  const refusal =
-    owner === undefined ? "NULL" : `error(${misfit} || ${quotedText(tooManyDecimals(scale, owner))})`;
-  return [
-    " (list_transform([",
-    `], lambda ${value}: CASE WHEN ${passes} THEN ${value} ELSE ${refusal} END)[1]) `,
+  const exponent = `coalesce(TRY_CAST(${part(String.raw`[eE]([-+]?\d+)`)} AS BIGINT), 0)`;
+  const isTooFine = `length(${part(String.raw`\.([\d_]*[1-9])`)}) - ${exponent} > ${scale}`;
+  const items = String.raw`regexp_extract_all(${text}, '[\d._]+([eE][-+]?\d+)?')`;
+  const hasMisfit = isNested ? `len(list_filter(${items}, lambda ${item}: ${isTooFine})) > 0` : isTooFine;
+  const isFloat = `typeof(${value}) IN ('DOUBLE', 'FLOAT')`;
+  const isLarge = `coalesce(abs(TRY_CAST(${text} AS DOUBLE)) >= 1e-${scale}, false)`;
+  const passes = { all: isFloat, large: `${isFloat} AND ${isLarge}`, none: "false" }[roundsFloats];
+  const message = `left(${text}, 60) || ${quotedText(tooManyDecimals(scale, owner ?? "NUMERIC"))}`;
+  // The cast of the message fails. `error` would make the expression volatile, which not all clauses allow.
+  const [refusal, result] = isNested ? [owner ? `error(${message})` : "NULL", value] : [message, text];
+  const body = `CASE WHEN NOT (${passes}) AND ${hasMisfit} THEN ${refusal} ELSE ${result} END`;
+  return [" (list_transform([", `], lambda ${value}: ${body})[1]) `];
+}
+
+/** The message of a check within the engine's error for its cast; undefined for any other error. */
+export function refusalIn(error: string): string | undefined {
+  return /^Could not convert string "(.* has more than \d+ digits after the decimal point, .*)" to /s.exec(
+    error,
+  )?.[1];
+}
+
+/** The name that the engine gives to an expression, without the checks in it. */
+export function withoutScaleChecks(name: string): string {
+  const check = /, \(lambda "khonsu:value": .*? END\)\)\[1\]/s.exec(name);
+  if (check === null) return name;
+  // This is the first check to end, so its operand is the last one that the brackets leave open.
+  let start = check.index;
+  for (
+    let depth = 0;
+    start > 0 && depth >= 0;
+    depth += name[start] === ")" ? 1 : name[start] === "(" ? -1 : 0
+  )
+    start--;
+  const [before, operand] = [
+    name.slice(0, start),
+    name.slice(start + "(list_value(".length, check.index - 1),
   ];
+  return withoutScaleChecks(
+    before.replace(/list_transform$/, "") + operand + name.slice(check.index + check[0].length),
+  );
 }

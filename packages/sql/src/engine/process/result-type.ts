@@ -34,6 +34,7 @@ import {
   Utf8,
 } from "@khonsu/core/apache-arrow";
 import { LOGICAL_TYPE } from "@khonsu/core/internal";
+import { withoutScaleChecks } from "../../values/exact-numeric.ts";
 import type { LogicalTypeName } from "../../values/sql-type.ts";
 import { TypeUnsupported } from "./fault.ts";
 
@@ -113,8 +114,9 @@ function arrowTypeOf(type: LogicalType): DataType {
   }
 }
 
-/** Arrow's JavaScript library merges columns of one name, so the second one gets a number. */
-export function distinctNames(names: readonly string[]): readonly string[] {
+/** The names for a result. apache-arrow merges columns of one name, so the second one gets a number. */
+export function distinctNames(all: readonly string[]): readonly string[] {
+  const names = all.map(withoutScaleChecks);
   const given = new Set(names);
   const taken = new Set<string>();
   return names.map((own) => {
