@@ -12,6 +12,7 @@ import { layoutFaults } from "../../../../../packages/testkit/src/transaction-su
 import { Calls } from "../calls.ts";
 import { VIOLATED } from "../sqlite-model.ts";
 import type { Subject } from "../subjects.ts";
+import { defineSeats, expectedSeats, SEATS_IN_SQLITE, seatsIn, takeSeat } from "./seats.ts";
 import { batchOfValues, KEYS, type Name, runSteps, type Step, TYPES, type Values } from "./steps.ts";
 
 const NAMES = Object.keys(TYPES) as Name[];
@@ -96,11 +97,6 @@ function outcomeInSqlite(db: DatabaseSync, steps: readonly Step[]): typeof VIOLA
   }
 }
 
-/** The engine itself refuses a duplicate that ON CONFLICT does not resolve, with its own code. */
-const isViolation = (error: unknown) =>
-  codeOf(error) === VIOLATED ||
-  (codeOf(error) === "KHONSU_SQL_INVALID" && String(error).includes("UNIQUE constraint violation"));
-
 /** Khonsu may find a duplicate of these only at the commit, so a later step must not remove it. */
 const isVerifiedLate = ({ kind }: Step) => kind === "upsert" || kind === "append";
 
@@ -137,11 +133,13 @@ export async function runRules(
 ): Promise<void> {
   const random = new Random(seed);
   using db = new DatabaseSync(":memory:");
-  db.exec(TABLES);
+  db.exec(TABLES + SEATS_IN_SQLITE);
   const transact = <T>(body: (tx: TransactionContext) => Promise<T>) =>
     subject.settle(subject.store.transact(body, {}));
   const types = NAMES.map((name) => [KEYS[name], TYPES[name]] as const);
   await transact((tx) => defineTables(tx, types));
+  await transact((tx) => defineSeats(tx, isPartitioned));
+  const seating = new Random(seed + 1);
   const calls = new Calls(subject);
 
   function perform(steps: readonly Step[]): Promise<unknown> {
@@ -164,11 +162,13 @@ export async function runRules(
       expect(await transact((tx) => layoutFaults(tx, KEYS[name]))).toEqual([]);
       await transact(async (tx) => tx.alterTable(KEYS[name], options));
     }
+    const seat = seating.chance(4) ? takeSeat(db, seating) : undefined;
+    if (seat !== undefined) await transact(seat);
     const steps = transactionOf(random);
     const label = `seed ${seed}, transaction ${number}: ${steps.flatMap(statementsOf).join("; ")}`;
     const outcome = await perform(steps).then(
       () => undefined,
-      (error: unknown) => (isViolation(error) ? VIOLATED : error),
+      (error: unknown) => (codeOf(error) === VIOLATED ? VIOLATED : error),
     );
     expect(outcome, label).toBe(outcomeInSqlite(db, steps));
     if (outcome !== undefined) seen.violations++;
@@ -180,6 +180,7 @@ export async function runRules(
       const expected = db.prepare(`SELECT * FROM "${KEYS[name]}"`).all();
       expect(comparable(name, tables[i]!), label).toEqual(comparable(name, expected));
     }
+    expect(await transact(seatsIn), label).toEqual(expectedSeats(db));
     const leaves = new Set(tables[2]!.map(({ id }) => id as number));
     for (const id of seen.leaves) if (!leaves.has(id)) seen.gone.add(id);
     seen.leaves = leaves;

@@ -10,7 +10,11 @@ import { Int32, RecordBatch, vectorFromArray } from "apache-arrow";
 export const TYPES = {
   parents: rowType(
     { id: new Int32(), code: optional(new Int32()), size: withDefault(new Int32(), 5) },
-    { key: "id", indexes: { byCode: { on: ["code"], unique: true } }, checks: { small: ["size", "<", 9] } },
+    {
+      key: "id",
+      indexes: { byCode: { on: ["code"], unique: true }, byBoth: { on: ["id", "code"], unique: true } },
+      checks: { small: ["size", "<", 9] },
+    },
   ),
   children: rowType(
     { id: new Int32(), code: optional(new Int32()), boss: optional(new Int32()) },
