@@ -180,6 +180,21 @@ inEachStore((it) => {
     expect(await refusalOf(it.load("new", [json], { primaryKey: ["id"] }))).toContain("line 1, row 3");
   });
 
+  test("a flag that the file does not suit is refused with its columns or the line", async () => {
+    const index = [{ name: "c", on: ["c"] }];
+    expect(await refusalOf(it.put("new", "a,b\nx,y", { primaryKey: ["a"], index }))).toMatch(/are "a", "b"$/);
+    const files = folder({ "a.csv": "shop,n\nx,1\nx,2\nx,3", "b.csv": "shop,n\nx,4\n\nx,5\n,6" });
+    const split = runImport(it.store, files, { prefix: "by/", by: "shop", rows: 2, exists: "fail" }, QUIET);
+    expect(await refusalOf(split)).toContain("b.csv, line 5");
+  });
+
+  test("an import under a prefix names the line that one of its tables refuses", async () => {
+    await it.store.transact((tx) => tx.defineTable("by/Oslo", TYPES.ruled));
+    const path = file("in.csv", "shop,id,cents\nOslo,1,1\nLyon,2,0\nOslo,3,1\nLyon,4,0\nOslo,4,0");
+    const split = runImport(it.store, path, { prefix: "by/", by: "shop", rows: 3, exists: "append" }, QUIET);
+    expect(await refusalOf(split)).toContain("in.csv, line 6");
+  });
+
   test("--key-column is suggested only for a table without a primary key", async () => {
     await define("ordinary");
     const declared = await refusalOf(it.put("orders", "shop,cents\nLyon,1", { upsert: true }));

@@ -10,6 +10,8 @@ export interface RefusedLoad {
   readonly columns: readonly string[];
   /** Whether the command would use another column with `--key-column`. */
   readonly takesKeyColumn?: boolean;
+  /** Whether the error comes from comparing the flags with the columns. */
+  readonly isOfFlags?: boolean;
   readonly rows: Input;
 }
 
@@ -22,10 +24,9 @@ export async function explainRefusal(error: unknown, load: RefusedLoad | undefin
   if (code === undefined || error instanceof CommandError) return error;
   // The refusal matters more than a failure to read the input again.
   const locations = load ? await locationsOfRefused(error, load.table, load.rows).catch(() => []) : [];
-  if (locations.length === 0 && !OF_COLUMNS.has(code) && !OF_KEY_COLUMN.has(code)) return error;
-  const sentences = [
-    OF_COLUMNS.has(code) ? withColumns(messageOf(error), load?.columns ?? []) : messageOf(error),
-  ];
+  const isOfColumns = OF_COLUMNS.has(code) || (code === "KHONSU_INVALID_OPTION" && load?.isOfFlags === true);
+  if (locations.length === 0 && !isOfColumns && !OF_KEY_COLUMN.has(code)) return error;
+  const sentences = [isOfColumns ? withColumns(messageOf(error), load?.columns ?? []) : messageOf(error)];
   if (locations.length > 0) sentences.push(`See ${locations.join(" and ")}`);
   if (OF_KEY_COLUMN.has(code) && load?.takesKeyColumn === true)
     sentences.push("If another column identifies the rows, name it with --key-column");

@@ -189,7 +189,7 @@ async function checked(plan: Plan, input: BatchesInput, converts: boolean): Prom
     return { ...plan, batches: batches(), definition, schema, refused: refused(definition) };
   } catch (error) {
     await iterator.return(undefined);
-    throw await explainRefusal(error, refused(undefined));
+    throw await explainRefusal(error, { ...refused(undefined), isOfFlags: true });
   }
 }
 

@@ -21,6 +21,8 @@ export interface ImportOptions {
   /** The advice if a key exists, for a command with other options than `import`. */
   readonly remedy?: string;
   readonly restart?: true;
+  /** Returns the error to report if the write of a part fails. */
+  readonly explain?: ((error: unknown, part: Part) => Promise<unknown>) | undefined;
   /** Default: a replaced parent cascades without a word. */
   readonly cascades?: CascadeGuard | undefined;
   /** Runs after the last part, while an interruption can still be resumed. It receives the written keys. */
@@ -65,7 +67,10 @@ export async function importParts(
   const run = new Import(store, source, options);
   await run.begin();
   try {
-    for await (const part of ahead(parts)) await run.add(part);
+    for await (const part of ahead(parts))
+      await run.add(part).catch(async (error: unknown) => {
+        throw (await options.explain?.(error, part)) ?? error;
+      });
     await run.end();
   } catch (error) {
     throw run.explain(error);

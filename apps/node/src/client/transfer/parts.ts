@@ -8,6 +8,7 @@ import { concatWidening, gatherRows } from "@khonsu/core/values";
 import { FileError } from "@khonsu/files";
 import { matchNames } from "@khonsu/files/internal";
 import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/values";
+import type { LocatedRows } from "../tables/refused-rows.ts";
 
 /** Every part has `rows` rows, except for the last one. */
 export async function* partsOf(
@@ -41,10 +42,10 @@ export function keyOfPart(prefix: string, part: number): string {
  * @throws FileError `KHONSU_FILE_INVALID` if there is no such column, or if it is null in a row
  */
 export function groupBy(
-  batch: RecordBatch,
+  { batch, locationOf }: LocatedRows,
   column: string,
   prefix: string,
-): ReadonlyMap<string, RecordBatch> {
+): ReadonlyMap<string, LocatedRows> {
   const found = batch.schema.fields.map(({ name }) => name);
   const at = matchNames(found, [column]).indexOf(column);
   if (at < 0) {
@@ -60,7 +61,7 @@ export function groupBy(
     if (value === null)
       throw new FileError(
         "KHONSU_FILE_INVALID",
-        `A row has no value in ${JSON.stringify(column)}, which the file is split by`,
+        `A row has no value in ${JSON.stringify(column)}, which the file is split by. See ${locationOf(start)}`,
       );
     let end = start + 1;
     while (end < batch.numRows && toText(read(end)) === value) end++;
@@ -73,6 +74,14 @@ export function groupBy(
   const schema = new Schema(batch.schema.fields, new Map(withoutRowNumbers(batch.schema.metadata)));
   const model = { schema, metadata: batch.metadata };
   return new Map(
-    [...runs].map(([value, ranges]) => [`${prefix}${value}`, gatherRows(model, [batch], ranges)]),
+    Array.from(runs, ([value, ranges]) => {
+      const rowOf = (row: number): number => {
+        let [at, rest] = [0, row];
+        while (rest >= ranges[at]!.length) rest -= ranges[at++]!.length;
+        return ranges[at]!.start + rest;
+      };
+      const group = gatherRows(model, [batch], ranges);
+      return [`${prefix}${value}`, { batch: group, locationOf: (row) => locationOf(rowOf(row)) }];
+    }),
   );
 }

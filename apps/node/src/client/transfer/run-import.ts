@@ -1,7 +1,15 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` created. */
 import { checkKey } from "@khonsu/core";
+import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { FileError } from "@khonsu/files";
-import { type ListedFile, listFiles, readListed, STANDARD, STDIN_NAME } from "@khonsu/files/internal";
+import {
+  type ListedFile,
+  type LocationOf,
+  listFiles,
+  readListed,
+  STANDARD,
+  STDIN_NAME,
+} from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
 import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
@@ -9,8 +17,10 @@ import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "../tables/cascade-guard.ts";
+import { explainRefusal } from "../tables/load-refusal.ts";
+import type { LocatedRows } from "../tables/refused-rows.ts";
 import { columnsOf, storedTable } from "../tables/stored-columns.ts";
-import { type StoredTable, targetTable } from "../tables/target-table.ts";
+import { DEFAULT_KEY, type StoredTable, targetTable } from "../tables/target-table.ts";
 import { listOfExport, readExported } from "./export-directory.ts";
 import { noteKey, sourceOf } from "./import-note.ts";
 import { type Imported, importParts, type Part } from "./import-parts.ts";
@@ -22,6 +32,9 @@ type Options = Pick<
   ImportFlags,
   "prefix" | "rows" | "by" | "exists" | "restart" | "cascade" | "inputFormat" | "schema" | keyof TextFlags
 >;
+
+/** Where the rows of each part come from. The parts of an exported directory are not listed. */
+type Locations = WeakMap<Part, ReadonlyMap<string, LocatedRows>>;
 
 /**
  * @param paths files, folders, patterns and `-`, or one directory of `export --split`
@@ -46,9 +59,10 @@ export async function runImport(
     options,
   );
   const phase = progress.begin(`Importing ${list === undefined ? titleOf(files) : first}`, total);
+  const locations: Locations = new WeakMap();
   const parts =
     list === undefined
-      ? readParts(files, options, await tableThere(store, options), (bytes) => phase.update(bytes))
+      ? readParts(files, options, await tableThere(store, options), locations, (bytes) => phase.update(bytes))
       : readExported(first, options.prefix);
   const isNumbered = list === undefined && options.by === undefined;
   const finish = (keys: ReadonlySet<string>): Promise<void> =>
@@ -57,12 +71,27 @@ export async function runImport(
   try {
     return await importParts(store, parts, source, {
       ...options,
+      explain: (error, part) => explainPart(store, error, locations.get(part)),
       ...(options.exists === "replace" && { finish, cascades }),
     });
   } finally {
     phase.end();
     cascades.report();
   }
+}
+
+/** Adds the line of a row that a declared table has refused. */
+async function explainPart(
+  store: StoreClient,
+  error: unknown,
+  part: ReadonlyMap<string, LocatedRows> | undefined,
+): Promise<unknown> {
+  const { table: name = "" } = error as { table?: string };
+  const rows = part?.get(name);
+  const stored = rows && (await store.transact((tx) => storedTable(tx, name, false), { readOnly: true }));
+  if (rows === undefined || stored === undefined) return error;
+  const table = { ...stored, name, keyColumn: DEFAULT_KEY };
+  return explainRefusal(error, { table, columns: [], rows: () => [rows] });
 }
 
 function note(text: string, path: string): void {
@@ -155,6 +184,7 @@ async function* readParts(
   files: readonly ListedFile[],
   options: Options,
   there: StoredTable | undefined,
+  locations: Locations,
   onRead: (bytes: number) => void,
 ): AsyncGenerator<Part> {
   const { rows, by, prefix, inputFormat: format } = options;
@@ -167,6 +197,9 @@ async function* readParts(
   let total = 0;
   const read = new Map<string, number>();
   const table = targetTable({ kept: there, key: by === undefined ? undefined : [by], schema: named });
+  /** The batches that have rows of the current part, with the number of rows before each. */
+  let located: { readonly before: number; readonly locationOf: LocationOf }[] = [];
+  let rowsRead = 0;
   const batches = readListed(files, {
     ...textFlags(options),
     ...types,
@@ -178,10 +211,28 @@ async function* readParts(
       onRead(total);
     },
     onNote: note,
+    onLocations: (locationOf) => located.push({ before: rowsRead, locationOf }),
   });
+  async function* counting(): AsyncGenerator<RecordBatch> {
+    for await (const batch of batches) {
+      rowsRead += batch.numRows;
+      yield batch;
+    }
+  }
   let number = 0;
-  for await (const part of partsOf(batches, rows)) {
-    yield by === undefined ? new Map([[keyOfPart(prefix, number), part]]) : groupBy(part, by, prefix);
+  for await (const part of partsOf(counting(), rows)) {
+    const [first, ofPart] = [number * rows, located];
+    const locationOf = (row: number): string => {
+      const { before, locationOf: inBatch } = ofPart.findLast((each) => each.before <= first + row)!;
+      return inBatch(first + row - before);
+    };
+    const whole = { batch: part, locationOf };
+    const groups =
+      by === undefined ? new Map([[keyOfPart(prefix, number), whole]]) : groupBy(whole, by, prefix);
+    const batchesByKey = new Map(Array.from(groups, ([key, { batch }]) => [key, batch]));
+    locations.set(batchesByKey, groups);
+    yield batchesByKey;
+    located = located.slice(-1);
     number++;
   }
 }
