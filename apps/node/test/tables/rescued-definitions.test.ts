@@ -165,6 +165,8 @@ describe.each([
     ["an added check", [define({ checks: { paid: ["cents", ">=", 0] } })]],
     ["an added reference", [define({ references: { own: { on: ["shop", "till"], table: "tills" } } })]],
     ["a dropped check", [alter({ dropRules: ["paid"] })], { checks: { paid: ["cents", ">=", 0] } }],
+    ["an added column of a copied table", [addColumn(field("tax", new Int32(), true))], { partitionBy: [] }],
+    ["a renamed column of a copied table", [alter({ rename: { cents: "price" } })], { partitionBy: [] }],
     ["a dropped column", [alter({ drop: ["cents"] })]],
     [
       "a dropped and an added column",
@@ -212,6 +214,24 @@ describe.each([
     expect((await contentOf(store)).rows).toEqual(latest.rows);
     expect(notices).toContainEqual(expect.stringContaining("although its latest definition"));
   });
+
+  test.each([[["shop"]], [[]]])(
+    "an earlier backup says that it replaces later rows, by %j",
+    async (partitionBy) => {
+      const changes = [addColumn(field("tax", new Int32(), true)), updateAll(() => ({ tax: 1 }))];
+      const { latest, sharesWith } = await survivors(changes, { partitionBy });
+      const [older, [after]] = sharesWith(true);
+      const newer = await backupOf([after, (key) => partitionNameOf(key)?.number !== 0]);
+      await restoreAll([newer, await backupOf(older)]);
+      expect(notices.at(-1)).toContain("restore that one again");
+      const copies = (await snapshotOf(store)).entries.filter(([key]) => partitionNameOf(key)?.isCopy);
+      expect(copies.filter(([, rows]) => rows.getChild("tax")!.nullCount < SHOPS.length)).toEqual([]);
+      await restoreFile(newer);
+      const { rows } = await contentOf(store);
+      expect(rows.length).toBe(latest.rows.length);
+      expect(rows.filter(({ tax }) => tax === 1).length).toBeGreaterThan(SHOPS.length / 2);
+    },
+  );
 
   test("an ordinary table supplies the partitions that a later backup lacks", async () => {
     const changes = [alter({ partitionBy: ["shop"] }), addColumn(field("tax", new Int32(), true))];

@@ -1,6 +1,7 @@
 /** Tells the operator what a restore does to reconcile the partitions of a table, or why it cannot (BK-7). */
 import { KhonsuError } from "@khonsu/core";
-import { hasForm, type TablePlan } from "./table-plan.ts";
+import { compareForms } from "./table-form.ts";
+import { hasForm, type RowSource, type TablePlan } from "./table-plan.ts";
 
 const quote = (name: string) => JSON.stringify(name);
 
@@ -19,6 +20,18 @@ export function conversionNotices(plan: TablePlan): string[] {
   const optional = form.madeOptional.map((name) => `${quote(name)} becomes optional, since rows may lack it`);
   const what = `the partitions of ${quote(layout.table)} have different definitions, and all get the latest`;
   return [[what, ...new Set(changes), ...optional].join("; ")];
+}
+
+/** Warns if the backup replaces rows of the target that must be later than its own. */
+export function orderNotices({ layout, misfits, used }: TablePlan, stored: readonly RowSource[]): string[] {
+  const ofBackup = used.map(({ source }) => source).filter(({ isOfBackup }) => isOfBackup);
+  const isReplaced = (source: RowSource) =>
+    ofBackup.some((other) => compareForms(source, other) > 0) &&
+    source.keys.some((key) => !used.some((each) => each.source === source && each.key === key));
+  if (!stored.some((source) => !misfits.has(source) && isReplaced(source))) return [];
+  return [
+    `this backup replaces rows of ${quote(layout.table)} that have a later definition. If they came from another backup, restore that one again`,
+  ];
 }
 
 /** @param remedy how the caller lets a restore set rows aside */

@@ -9,7 +9,7 @@ import { type BackupValue, skipValue, wholeValue } from "../backup-values.ts";
 import { lacksRows, type StoredHead } from "../partitioned-tables.ts";
 import type { RestoredStore } from "../restore-rules.ts";
 import { convertRows } from "./convert-rows.ts";
-import { asideName, conversionNotices, irreconcilable } from "./notices.ts";
+import { asideName, conversionNotices, irreconcilable, orderNotices } from "./notices.ts";
 import { hasForm, planTable, type RowSource, sourcesOf, type TablePlan } from "./table-plan.ts";
 
 /** @internal */
@@ -50,6 +50,7 @@ export async function planRestore(
 ): Promise<RestorePlan> {
   const [tables, unchanged] = [new Map<string, TablePlan>(), new Set<string>()];
   const leftOver: (readonly [string, RowSource])[] = [];
+  const texts: string[] = [];
   let isMixed = false;
   for (const [name, ofTable] of heads) {
     const sources = sourcesOf(name, ofTable, true);
@@ -59,14 +60,15 @@ export async function planRestore(
       for (const source of sources.slice(1)) leftOver.push([name, source]);
       continue;
     }
-    const { plan, isUnchanged } = await planWithTarget(name, sources, options);
+    const { plan, isUnchanged, notices } = await planWithTarget(name, sources, options);
     tables.set(name, plan);
+    texts.push(...notices);
     if (isUnchanged) unchanged.add(name);
     for (const source of plan.misfits.keys()) leftOver.push([name, source]);
   }
   const refused = [...tables.values()].filter(({ misfits }) => misfits.size > 0);
   if (refused.length > 0 && !options.setsAside) throw irreconcilable(refused, options.remedy);
-  for (const text of [...tables.values()].flatMap(conversionNotices)) options.onNotice?.(text);
+  for (const text of texts) options.onNotice?.(text);
   return { tables, unchanged, leftOver, isMixed };
 }
 
@@ -76,14 +78,16 @@ async function planWithTarget(name: string, sources: readonly RowSource[], optio
   for (;;) {
     let plan = planTable(name, sources, refused);
     const own = plan;
-    // A backup with all rows replaces the table.
-    if (lacksRows(own)) stored ??= sourcesOf(name, await storedHeads(options.store, name), false);
+    // A backup with all partitions replaces the table.
+    if (own.missing.length > 0) stored ??= sourcesOf(name, await storedHeads(options.store, name), false);
     const kept = (stored ?? []).filter((source) => options.replaces || hasForm(source, own));
     if (kept.length > 0) plan = planTable(name, [...sources, ...kept], refused);
     const misfit = await firstMisfit(plan, options);
     if (misfit === undefined) {
       const fits = (source: RowSource) => hasForm(source, plan) && kept.includes(source);
-      return { plan, isUnchanged: kept.length > 0 && stored!.every(fits) };
+      // The copies of a table are replaced together.
+      const isUnchanged = lacksRows(own) && kept.length > 0 && stored!.every(fits);
+      return { plan, isUnchanged, notices: [...conversionNotices(plan), ...orderNotices(plan, kept)] };
     }
     refused.set(...misfit);
   }

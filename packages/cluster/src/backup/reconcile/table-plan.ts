@@ -80,8 +80,10 @@ export function planTable(
     if (reason !== undefined) misfits.set(source, reason);
   }
   // A marker may have the latest form although none of its partitions is there.
-  for (const source of sources.filter((each) => !accepted.includes(each) && !misfits.has(each)))
-    if (accepted.every((each) => compareForms(source, each) >= 0)) reasonOfFailure(() => accept(source));
+  for (const source of sources.filter((each) => !accepted.includes(each) && !misfits.has(each))) {
+    const least = source.isOfBackup ? 0 : 1;
+    if (accepted.every((each) => compareForms(source, each) >= least)) reasonOfFailure(() => accept(source));
+  }
   if (!accepted.some(partitioningOf)) {
     const reason = reasonOfFailure(() => accept(sources.find(partitioningOf)!));
     if (reason !== undefined)
