@@ -20,9 +20,9 @@ const mutants: readonly Mutant[] = [
     name: "tb-20-mark-not-raised",
     trial: simulatedTrial,
     description: "A reservation raises the mark by only one value.",
-    file: core("rules/sequences.ts"),
-    search: "marks.upsert({ id, next: first + count })",
-    replace: "marks.upsert({ id, next: first + 1 })",
+    file: core("rules/sequence-marks.ts"),
+    search: "marks.upsert({ id, next: end })",
+    replace: "marks.upsert({ id, next: next + 1 })",
   },
   {
     name: "tb-21-update-not-checked",
@@ -95,8 +95,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-27-marks-not-restored",
     trial: simulatedTrial,
     description: "A restore leaves out the marks of the sequences.",
-    file: core("rules/sequences.ts"),
-    search: "advanceMark(tx, id, next, 0)));",
+    file: core("rules/sequence-marks.ts"),
+    search: "advanceMark(tx, id, next)));",
     replace: "[tx, id, next]));",
   },
 ];

@@ -1,5 +1,5 @@
 /** What a restore does for tables with rules, which arrive in any order (TB-27). */
-import type { MaybePromise, TransactionContext } from "@khonsu/core";
+import type { MaybePromise, TransactionContext, TransactionOptions } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import {
   batchTableOf,
@@ -13,7 +13,7 @@ import {
 
 /** @internal */
 export interface RestoredStore {
-  transact<T>(body: (tx: TransactionContext) => MaybePromise<T>): Promise<T>;
+  transact<T>(body: (tx: TransactionContext) => MaybePromise<T>, options?: TransactionOptions): Promise<T>;
 }
 
 /** Call it before the table is replaced. */
@@ -31,7 +31,7 @@ export async function keepMarks(
 
 /**
  * Verifies the references from and to the restored tables, in one transaction for each referring table or
- * each of its partitions.
+ * each of its partitions. Before that, it raises their sequences above their rows.
  *
  * @param restored the keys of the declared tables among them
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`, whose message names an orphan of each table that has any
@@ -42,6 +42,13 @@ export async function verifyRestore(store: RestoredStore, restored: ReadonlySet<
   const tables = await store.transact((tx) =>
     transferOf(tx).listTables({ bytesMin: Number.POSITIVE_INFINITY }),
   );
+  for (const { key, definition } of tables) {
+    if (!restored.has(key) || !definition?.rules?.defaults.some(({ kind }) => kind === "sequence")) continue;
+    // Programs may write the table already, and their own values need no raise.
+    await store.transact((tx) => ruledTransactionOf(tx).withRules!((rules) => rules.raiseRestored(key)), {
+      isolation: "repeatable-read",
+    });
+  }
   const violations: Error[] = [];
   for (const { key, definition } of tables) {
     if (!definition?.rules?.references.some(({ table }) => restored.has(key) || restored.has(table)))

@@ -121,7 +121,7 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   let namesViolations = false;
   const predicted = tx.confirmPrediction();
   if (predicted !== undefined) await predicted;
-  if (tx.guards !== undefined) await verifyReferences(tx);
+  if (tx.guards !== undefined) await prepareRules(tx);
   tx.usedLayouts?.checkBaselines();
   if (tx.reads.peeked !== undefined && tx.isolation === "serializable") {
     tx.isBlind = tx.snapshot === undefined;
@@ -223,10 +223,10 @@ export async function commitWrites(tx: ClusterState, attempt: CommitAttempt): Pr
   }
 }
 
-/** TB-22. A violation stands only if the reads that have shown it are current. */
-async function verifyReferences(tx: ClusterState): Promise<void> {
+/** TB-22, TB-28. A violation stands only if the reads that have shown it are current. */
+async function prepareRules(tx: ClusterState): Promise<void> {
   try {
-    await tx.rules.verify(false);
+    await tx.rules.prepareCommit();
   } catch (error) {
     if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(tx);
     throw error;

@@ -3,6 +3,7 @@
  * same value.
  */
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
+import { SEQUENCES } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
 import type { KeyTable } from "../placement/placement.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
@@ -78,7 +79,9 @@ export class ReadLog {
   basisOf(shard: number, key: string): Basis {
     const seen = this.#keys.get(key);
     if (seen !== undefined) return seen.version;
-    const isScanned = this.rangesOf(shard).some((range) => contains(range, key) && !this.#listed?.has(range));
+    const isScanned = this.#ranges
+      .get(shard)
+      ?.some((range) => contains(range, key) && !this.#listed?.has(range));
     return isScanned ? "not found" : "unread";
   }
 
@@ -154,8 +157,9 @@ export class ReadLog {
     return reads.sort((a, b) => byCodeUnits(a.key, b.key));
   }
 
+  /** The ranges that the shard has to certify. */
   rangesOf(shard: number): readonly KeyRange[] {
-    return this.#ranges.get(shard) ?? [];
+    return this.#ranges.get(shard)?.flatMap(withoutMarks) ?? [];
   }
 
   rowsOf(shard: number): readonly RowsRead[] | undefined {
@@ -171,6 +175,19 @@ export class ReadLog {
   #shardOf(key: string): number {
     return (this.#table ?? this.#placement).shardOf(key);
   }
+}
+
+/**
+ * Sequences are no part of a transaction (TB-20). One that has listed all tables would otherwise conflict with
+ * its own reservation, and do so in each attempt if it creates the sequence.
+ */
+function withoutMarks(range: KeyRange): KeyRange[] {
+  if (!contains(range, SEQUENCES)) return [range];
+  const below = { low: range.low, high: SEQUENCES, isHighIncluded: false };
+  return [
+    ...(range.low === SEQUENCES ? [] : [below]),
+    ...(range.high === SEQUENCES ? [] : [{ ...range, low: `${SEQUENCES}\u0000` }]),
+  ];
 }
 
 /** One range for two, if the upper one begins with the first key after the lower one. */

@@ -18,6 +18,7 @@ import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { ClusterRuleStore } from "./rules/cluster-rules.ts";
+import type { Transact } from "./rules/ruled-upload.ts";
 import { SeenTimes } from "./seen-times.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
 import { TransactionStart } from "./snapshots/transaction-start.ts";
@@ -100,7 +101,7 @@ export class SessionHost implements ClusterHost {
   #transactions = 0;
 
   /** @param transact runs a transaction of this session */
-  constructor(options: ClusterSessionOptions, transact: (body: Parameters<OwnCommit>[0]) => Promise<number>) {
+  constructor(options: ClusterSessionOptions, transact: Transact) {
     const { shards, coordinator, clock, runtime, turnBoard, advisoryLocks = turnBoard, connection } = options;
     this.connection = connection;
     this.shards = shards;

@@ -238,9 +238,15 @@ export class BatchTable {
     return this.#tx.withRules((rules) => rules.nextValues(this.#name, column, count));
   }
 
-  /** A column with the defaults of `count` new rows. */
-  async generate(column: string, count: number): Promise<Data> {
-    return this.#tx.withRules((rules) => rules.generate(this.#name, column, count));
+  /** Makes the sequence of a column continue above the values of these rows, and of those that they meet. */
+  async skipValues(column: string, rows: RecordBatch): Promise<void> {
+    return this.#tx.withRules((rules) => rules.skipValues(this.#name, column, toRecordBatch(rows)));
+  }
+
+  /** A column with the defaults of new rows. @param rows their other columns, or only their number */
+  async generate(column: string, rows: RecordBatch | number): Promise<Data> {
+    const own = typeof rows === "number" ? rows : toRecordBatch(rows);
+    return this.#tx.withRules((rules) => rules.generate(this.#name, column, own));
   }
 
   /**

@@ -85,9 +85,18 @@ export interface RuleKeeper {
   verify(skipsDeferred: boolean): MaybePromise<void>;
   /** Returns a function that tells what the writes since this call have cascaded to, even if they failed. */
   countCascades(): () => CascadeCount[];
+  /** Verifies all open references, and raises the marks of sequences above the explicit values. */
+  prepareCommit(): MaybePromise<void>;
   verifyRestored(name: string): MaybePromise<void>;
-  generate(name: string, column: string, count: number): MaybePromise<Data>;
+  /** Raises the sequences of a restored table above its rows. */
+  raiseRestored(name: string): MaybePromise<void>;
+  /** @param rows those that get the column, or only their number */
+  generate(name: string, column: string, rows: RecordBatch | number): MaybePromise<Data>;
   nextValues(name: string, column: string, count: number): MaybePromise<number>;
+  /** Makes a sequence continue above the values of these rows, and the stored ones that they could meet. */
+  skipValues(name: string, column: string, rows: RecordBatch): MaybePromise<void>;
+  /** The least value of a sequence above those of all rows. Undefined if the table has none with this id. */
+  aboveStored(name: string, sequenceId: string): MaybePromise<number | undefined>;
 }
 
 /** The members that the transactions of this project's stores have for rules. @internal */

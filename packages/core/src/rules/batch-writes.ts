@@ -34,14 +34,18 @@ export function conformGiven({ name, schema }: RuledTable, batch: RecordBatch): 
   return conformBatch(new Schema(given.length === 0 ? fields : given), batch, name, { isPartial: true });
 }
 
-/** `append`, or `upsert` by the key. */
+/** `append`, or `upsert` by the key. Rows with generated keys are always new ones, so they are appended. */
 export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean): Flow<void> {
   const { store, obligations, table, policy } = write;
   if (isUpsert && policy.isKeyColumnRequired)
     assertKeyedBy(table.definition, table.keyColumn, policy.keyColumn!, table.name);
-  const batch = conformGiven(table, given);
+  const conformed = conformGiven(table, given);
+  const inKey = omittedBy(conformed, table).filter((filler) => table.isInKey(filler));
+  const constants = inKey.filter(({ isConstant }) => isConstant);
+  const batch = yield* withDefaults(store, table, conformed, undefined, constants);
   const has = (position: number) => batch.schema.names.includes(table.schema.fields[position]!.name);
   const hasKey = table.primary.positions.every(has);
+  const replaces = isUpsert && constants.length === inKey.length;
   const isBlind =
     omittedBy(batch, table).length === 0 && table.ruledPositions.every(has) && !table.mayLoseValues;
   const olds = isUpsert && hasKey && !isBlind ? yield* storedRows(store, table, batch) : undefined;
@@ -55,8 +59,9 @@ export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean
   } else {
     if (olds !== undefined) yield* wait(store.guardRange(table.name, ALL_ROWS));
     const byKey = { ...policy, keyColumn: table.keyColumn, isKeyColumnRequired: true };
-    yield* wait(store.add(table.name, withUnknownColumns(rows, given), byKey, isUpsert));
+    yield* wait(store.add(table.name, withUnknownColumns(rows, given), byKey, replaces));
   }
+  store.sequences.noteRows(table, batch, oldOf);
   if (olds === undefined || !table.mayLoseValues) return;
   const read = table.readerOf(rows);
   const moves = olds.flatMap((old, row) => (old ? [{ old, now: withMissingCells(read(row), old) }] : []));
@@ -100,10 +105,13 @@ export function* putBatch(
   options: WriteOptions | undefined,
 ): Flow<void> {
   const { store, obligations, table } = write;
-  const rows = yield* withDefaults(store, table, conformGiven(table, given));
+  const batch = conformGiven(table, given);
+  const rows = yield* withDefaults(store, table, batch);
   for (const obligation of new CheckedBatches(table).add(rows).obligations()) obligations.add(obligation);
   const stored = table.rules.referrers.length === 0 ? [] : yield* guardedRows(store, table.name);
   yield* wait(store.put(table.name, rows, optionsFor(table, options)));
+  store.sequences.noteRows(table, batch);
+  store.sequences.noteRemoval(table);
   if (stored.length === 0) return;
   store.heap?.checkHeap(
     stored.reduce((sum, { numRows }) => sum + numRows, rows.numRows) * HEAP_BYTES.mappedKey,
@@ -113,9 +121,9 @@ export function* putBatch(
   );
   const readNew = table.readerOf(rows);
   const moves: RowMove[] = [];
-  for (const batch of stored) {
-    const read = table.readerOf(batch);
-    for (let row = 0; row < batch.numRows; row++) {
+  for (const part of stored) {
+    const read = table.readerOf(part);
+    for (let row = 0; row < part.numRows; row++) {
       const old = read(row);
       const kept = rowOfKey.get(table.primary.keyOf(old));
       if (kept === undefined) moves.push({ old, now: "deleted" });
@@ -153,6 +161,8 @@ export function* replaceBatch(
   const oldOf = (row: number) => (row < before.numRows ? readOld(row) : undefined);
   for (const obligation of new CheckedBatches(table).add(after, oldOf).obligations())
     obligations.add(obligation);
+  store.sequences.noteRows(table, after, oldOf);
+  if (changes.deleted.length > 0) store.sequences.noteRemoval(table);
   const moves: RowMove[] = [];
   for (let row = 0; row < before.numRows && table.rules.referrers.length > 0; row++) {
     const old = readOld(row);

@@ -135,7 +135,11 @@ function* writeMoves(
   const inserted: PendingRow[] = [];
   const rows = moves.map(({ old, now }) => {
     const key = primary.keyOf(old)!;
-    if (typeof now === "string") return new PendingRow(key, undefined, -1, "fail");
+    if (typeof now === "string") {
+      store.sequences.noteRemoval(table);
+      return new PendingRow(key, undefined, -1, "fail");
+    }
+    store.sequences.noteChange(table, now, old);
     obligations.addRow(table, now, old);
     const row = new PendingRow(primary.keyOf(now), now, -1, "fail");
     if (isSameKey(row.key, key)) return row;

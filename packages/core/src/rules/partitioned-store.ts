@@ -15,7 +15,7 @@ import type { TableAccess } from "../row-api/table-access.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
 import { checkPartitionColumns } from "../row-codec/partitioning.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import type { IndexRange } from "../table/index-range.ts";
+import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import { layoutOf, notForPartitions, type PartitionLayout } from "../table/partition-layout.ts";
 import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
@@ -24,7 +24,7 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
 import { each, type Flow, run, wait } from "./flow.ts";
 import type { RuleStore } from "./rule-store.ts";
-import { RuledTable, type Sequence } from "./ruled-table.ts";
+import { RuledTable } from "./ruled-table.ts";
 
 /** The `RuleStore` of a kind of store. Its methods take the keys as they are stored. @internal */
 export interface StoredTables extends RuleStore {
@@ -69,12 +69,16 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     return this.stored.heap;
   }
 
+  get sequences(): RuleStore["sequences"] {
+    return this.stored.sequences;
+  }
+
   uniqueName(): string {
     return this.stored.uniqueName();
   }
 
-  draw(sequence: Sequence, least: number, count: number): MaybePromise<number> {
-    return this.stored.draw(sequence, least, count);
+  hasReplaced(name: string): boolean {
+    return this.stored.hasReplaced(name);
   }
 
   sizeToConvert(name: string): ReturnType<NonNullable<RuleStore["sizeToConvert"]>> {
@@ -131,6 +135,18 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     )[0]!;
     const partition = RuledTable.of(key, table.schema, table.definition);
     return andThen(this.#load(layout, key), () => stored.hasParent(partition, index, cells));
+  }
+
+  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean> {
+    const { stored } = this;
+    const layout = stored.layoutOf(table.name);
+    if (layout === undefined) return stored.hasRowIn(table, index, query, isGuarded);
+    const keys = this.#toRead(layout, layout.numberOfRange(table.indexes[index]!.definition.on, query));
+    const hasRow = (key: string) =>
+      andThen(this.#load(layout, key), () =>
+        stored.hasRowIn(RuledTable.of(key, table.schema, table.definition), index, query, isGuarded),
+      );
+    return andThen(run(each(keys, hasRow)), (found) => found.includes(true));
   }
 
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {

@@ -11,11 +11,11 @@ import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { cascade } from "./cascades.ts";
-import { aboveLargest, drawFree, type SequenceFiller, withinRange } from "./defaults.ts";
 import { type Flow, run, wait } from "./flow.ts";
+import { drawFree, skipTaken, withinRange } from "./free-values.ts";
 import type { Obligations } from "./references.ts";
 import { atomically, type RuleStore } from "./rule-store.ts";
-import type { Filler, RuledTable } from "./ruled-table.ts";
+import type { Filler, RuledTable, SequenceFiller } from "./ruled-table.ts";
 
 /** What the writes of one call have in common. */
 export interface RowWrite {
@@ -49,18 +49,18 @@ export function addRow(
     const { position } = filler;
     if (cells[position] !== undefined) continue;
     if (filler.sequence === undefined) cells[position] = filler.make();
-    else if (inKey === undefined && write.table.primary.positions.includes(position)) inKey = filler;
+    else if (inKey === undefined && filler.isOnlyInKey) inKey = filler;
     else others = appended(others, filler);
   }
   const row: NewRow = { write, cells, inKey, isInsert, open };
-  return others.length === 0 ? addFrom(row, inKey?.sequence.start) : run(addAfterDrawing(row, others));
+  return others.length === 0 ? drawAndAdd(row) : run(addAfterDrawing(row, others));
 }
 
 /** The usual steps of adding a row are plain functions, because a flow costs a tenth of an insert. */
 interface NewRow {
   readonly write: RowWrite;
   readonly cells: (Cell | undefined)[];
-  /** The sequence of a key column that has no value yet. */
+  /** The sequence of a key column that has no value yet. Adding the row shows whether its value is free. */
   readonly inKey: SequenceFiller | undefined;
   readonly isInsert: boolean;
   readonly open: TableAccess | undefined;
@@ -68,12 +68,15 @@ interface NewRow {
 
 function* addAfterDrawing(row: NewRow, fillers: readonly SequenceFiller[]): Flow<Cells> {
   const { store, table } = row.write;
-  for (const filler of fillers) row.cells[filler.position] = yield* drawFree(store, table, filler, 1);
-  return yield* wait(addFrom(row, row.inKey?.sequence.start));
+  const { cells } = row;
+  for (const filler of fillers)
+    cells[filler.position] = yield* drawFree(store, table, filler, 1, () => [cells]);
+  return yield* wait(drawAndAdd(row));
 }
 
-function addFrom(row: NewRow, least: number | undefined): MaybePromise<Cells> {
-  const drawn = row.inKey && row.write.store.draw(row.inKey.sequence, least!, 1);
+function drawAndAdd(row: NewRow): MaybePromise<Cells> {
+  const { store, table } = row.write;
+  const drawn = row.inKey && store.sequences.draw(store, table, row.inKey, 1);
   return drawn instanceof Promise ? drawn.then(addWith.bind(undefined, row)) : addWith(row, drawn);
 }
 
@@ -89,18 +92,23 @@ function addWith(row: NewRow, drawn: number | undefined): MaybePromise<Cells> {
 }
 
 function endAdding(row: NewRow, isAdded: boolean): MaybePromise<Cells> {
-  const { table, obligations } = row.write;
+  const { store, table, obligations } = row.write;
   const { cells, inKey } = row;
   if (isAdded) {
+    for (let i = 0; i < table.sequences.length; i++) {
+      const filler = table.sequences[i]!;
+      if (filler !== inKey) store.sequences.note(filler, cells[filler.position]);
+    }
     obligations.addRow(table, cells, undefined);
     return cells;
   }
-  if (inKey !== undefined) return run(addAboveLargest(row, inKey));
+  if (inKey !== undefined) return run(addAboveTaken(row, inKey));
   throw constraintViolated(table.name, PRIMARY_KEY, table.show(table.primary.positions, cells));
 }
 
-function* addAboveLargest(row: NewRow, inKey: SequenceFiller): Flow<Cells> {
-  return yield* wait(addFrom(row, yield* aboveLargest(row.write.store, row.write.table, inKey)));
+function* addAboveTaken(row: NewRow, inKey: SequenceFiller): Flow<Cells> {
+  yield* skipTaken(row.write.store, row.write.table, inKey, () => [row.cells]);
+  return yield* wait(drawAndAdd(row));
 }
 
 function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells: Cells): void {
@@ -141,8 +149,13 @@ export function storedRow(
   });
 }
 
-export function* upsertRow(write: RowWrite, cells: Cells, fillers: readonly Filler[]): Flow<void> {
+/** A row with a generated key is always a new one. A constant in the key finds the row as a given value does. */
+export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Filler[]): Flow<void> {
   const { store, table } = write;
+  const cells = given as (Cell | undefined)[];
+  for (const filler of fillers)
+    if (filler.isConstant && cells[filler.position] === undefined && table.isInKey(filler))
+      cells[filler.position] = filler.make();
   const hasKey = table.primary.positions.every((position) => cells[position] !== undefined);
   // A complete row depends on the stored one only if it may take a value that another table refers to.
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
@@ -178,6 +191,7 @@ function* changeRow(
       }),
     );
     obligations.addRow(table, now, old);
+    store.sequences.noteChange(table, now, old);
     if (table.mayLoseValues) yield* cascade(store, obligations, table, [{ old, now }]);
   }
   yield* table.mayLoseValues ? atomically(store, change()) : change();
@@ -185,6 +199,7 @@ function* changeRow(
 
 export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
   const { store, table, policy } = write;
+  store.sequences.noteRemoval(table);
   if (table.rules.referrers.length === 0)
     return yield* wait(store.use(table, (open) => open.write(pendingRow(write, key, undefined), policy)));
   const old = yield* wait(storedRow(store, table, key));
@@ -194,6 +209,7 @@ export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
 /** Call it above a savepoint. @param rows that the transaction has read */
 export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<void> {
   const { store, obligations, table, policy } = write;
+  store.sequences.noteRemoval(table);
   yield* wait(
     store.use(table, (open) => {
       for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);

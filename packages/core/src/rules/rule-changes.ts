@@ -31,10 +31,12 @@ import {
 } from "../table/table-change.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
 import { type Flow, wait } from "./flow.ts";
+import { largestOf } from "./largest-values.ts";
 import { referencesTo, verifyRows } from "./references.ts";
 import { alterPartitioning, refuseOtherPartitioning, repartition } from "./repartition.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";
+import { newSequenceId } from "./sequence-marks.ts";
 
 const NO_COLUMNS = new Schema([]);
 
@@ -52,10 +54,14 @@ export function* defineRules(
   const stored = before?.definition?.rules ?? NO_RULES;
   const isGone = (column: string) =>
     change.reusesNames !== true && before?.definition?.retiredColumns.includes(column) === true;
+  // A new sequence is told the values that are at hand. Committed rows are searched at its first use (TB-29).
+  const isOwn = store.hasReplaced(name);
+  const newId = (column: string) =>
+    newSequenceId(store.uniqueName(), isOwn || before?.schema.names.includes(column) !== true);
   const defaults = mergedDefaults(
-    store,
     stored.defaults,
     wanted.defaults.filter(({ column }) => !isGone(column)),
+    newId,
   );
   if (before !== undefined) yield* fillNewColumns(store, name, before, change, defaults);
   yield* wait(store.changeDefinition(name, change));
@@ -77,7 +83,12 @@ export function* defineRules(
     yield* setRules(store, name, rules);
     yield* linkParents(store, name, stored, rules);
   }
-  yield* checkFit(store, name);
+  for (const filler of (yield* checkFit(store, name)).sequences) {
+    const isAdded = !stored.defaults.some(
+      (each) => each.kind === "sequence" && each.id === filler.sequence.id,
+    );
+    if (isOwn && isAdded) store.sequences.note(filler, largestOf(yield* wait(store.readAll(name)), filler));
+  }
   if (partitioning !== undefined && before?.definition === undefined)
     yield* repartition(store, name, withCount(partitioning), before === undefined);
   if (before === undefined || references.length + checks.length === 0) return;
@@ -87,15 +98,15 @@ export function* defineRules(
 
 /** A column keeps its sequence, and otherwise gets the wanted default. */
 function mergedDefaults(
-  store: RuleStore,
   stored: readonly ColumnDefault[],
   wanted: readonly ColumnDefault[],
+  newId: (column: string) => string,
 ): ColumnDefault[] {
   const byColumn = new Map(stored.map((each) => [each.column, each]));
   for (const each of wanted) {
     const old = byColumn.get(each.column);
     if (each.kind !== "sequence") byColumn.set(each.column, each);
-    else if (old?.kind !== "sequence") byColumn.set(each.column, { ...each, id: store.uniqueName() });
+    else if (old?.kind !== "sequence") byColumn.set(each.column, { ...each, id: newId(each.column) });
   }
   return [...byColumn.values()];
 }
@@ -130,7 +141,8 @@ function* fillNewColumns(
     defaults: defaults.filter(({ column }) => added.some((field) => field.name === column)),
   };
   const table = RuledTable.of(name, plan.schema, { ...plan.definition, rules });
-  const omitted = omittedBy(rows, table).map((filler) => ({ ...filler, isNew: true }));
+  // The stored rows lack the column, so no value is taken.
+  const omitted = omittedBy(rows, table).map((filler) => ({ ...filler, places: [] }));
   const filled = yield* withDefaults(store, table, rows, undefined, omitted);
   yield* wait(store.replaceTable(name, filled, plan.definition, { onConflict: "fail" }));
 }
@@ -313,7 +325,9 @@ function alteredRules(
     .filter(({ column }) => !drop.includes(column) && !dropDefaults.includes(column))
     // A new id leaves the blocks behind that others have reserved.
     .map((each) =>
-      starts.has(each.column) ? { ...each, start: starts.get(each.column)!, id: store.uniqueName() } : each,
+      starts.has(each.column)
+        ? { ...each, start: starts.get(each.column)!, id: newSequenceId(store.uniqueName(), true) }
+        : each,
     );
   const [references, checks] = [rules.references.filter(isKept), rules.checks.filter(isKept)];
   for (const { name, on } of [

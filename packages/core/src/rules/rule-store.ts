@@ -8,7 +8,7 @@ import type { HeapGuard } from "../row-api/heap-use.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import type { TableMetadata } from "../row-api/table-metadata.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { FIRST, type IndexRange, LAST } from "../table/index-range.ts";
+import { FIRST, type IndexQuery, type IndexRange, LAST } from "../table/index-range.ts";
 import type { TableChange } from "../table/table-change.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -16,7 +16,8 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { UndoableWrites } from "../transaction/transaction-state.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
 import { type Flow, wait } from "./flow.ts";
-import { RuledTable, type Sequence } from "./ruled-table.ts";
+import { RuledTable } from "./ruled-table.ts";
+import type { TransactionSequences } from "./transaction-sequences.ts";
 
 /** @internal */
 export interface RuleStore {
@@ -27,6 +28,7 @@ export interface RuleStore {
   readonly heap: HeapGuard | undefined;
   /** Undefined unless the transaction counts them. */
   readonly cascades?: CascadeCounts | undefined;
+  readonly sequences: TransactionSequences;
   /** A name that no other call in any store returns. */
   uniqueName(): string;
   /** The table for this transaction. It calls `guardRules`. */
@@ -49,14 +51,20 @@ export interface RuleStore {
    * @param index the number of the index
    */
   hasParent(table: RuledTable, index: number, cells: Cells): MaybePromise<boolean>;
+  /**
+   * Whether a row is in the range. That is no read of the transaction, and a client sees only committed rows.
+   *
+   * @param isGuarded whether the commit fails if another one has changed the range since now
+   */
+  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean>;
+  /** Whether the transaction has written all rows of the key, so that it reads them without a conflict. */
+  hasReplaced(name: string): boolean;
   /** Runs a step on the rows. It may run again if a read was missing, so it does all its reads first. */
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T>;
   /** All rows, in at least one batch. The table must exist. */
   readAll(name: string): MaybePromise<readonly RecordBatch[]>;
   /** The size of the committed rows, if the store limits what a conversion may rewrite. */
   sizeToConvert?(name: string): MaybePromise<{ readonly rows: number; readonly bytes: number }> | undefined;
-  /** As `Sequences.take`. */
-  draw(sequence: Sequence, least: number, count: number): MaybePromise<number>;
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void>;
   /** @param rows undefined deletes the key */
   put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void>;

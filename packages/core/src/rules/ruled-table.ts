@@ -21,15 +21,39 @@ import { showKey } from "../table/key-column.ts";
 import { definitionRefusal, SQL_HIDDEN, sqlDefaultsOf } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
 import { generatorOf } from "./generated-values.ts";
-
-export type Sequence = Extract<ColumnDefault, { kind: "sequence" }>;
+import { isRaisedFromStart } from "./sequence-marks.ts";
+import type { Sequence } from "./sequences.ts";
 
 /** The default of a column. */
-export type Filler = { readonly position: number } & (
-  | { readonly make: () => Cell; readonly sequence?: undefined }
-  /** `isNew`: the stored rows lack the column, so no value is taken. */
-  | { readonly sequence: Sequence; readonly cellType: CellType; readonly isNew?: boolean }
-);
+export type Filler = ValueFiller | SequenceFiller;
+
+interface ValueFiller {
+  readonly position: number;
+  readonly make: () => Cell;
+  readonly isConstant: boolean;
+  readonly sequence?: undefined;
+}
+
+export interface SequenceFiller {
+  readonly position: number;
+  readonly column: string;
+  readonly cellType: CellType;
+  readonly isConstant: false;
+  readonly sequence: Sequence;
+  /** False if the column may have values that the sequence was never told (TB-29). */
+  readonly isRaised: boolean;
+  readonly places: readonly IndexPlace[];
+  /** Whether the primary key has the column, and no other unique index does. */
+  readonly isOnlyInKey: boolean;
+}
+
+/** Where a column is among those of an index. */
+export interface IndexPlace {
+  readonly index: number;
+  /** The number of columns before it. */
+  readonly depth: number;
+  readonly isUnique: boolean;
+}
 
 /** The columns of a reference in one of its tables, and the index that begins with them. */
 export interface ReferenceEnd {
@@ -64,6 +88,7 @@ export class RuledTable {
   /** The primary key, and then the indexes of the definition. */
   readonly indexes: readonly IndexLayout[];
   readonly fillers: readonly Filler[];
+  readonly sequences: readonly SequenceFiller[];
   readonly references: readonly BoundReference[];
   /** The columns of the checks and the references. */
   readonly ruledPositions: readonly number[];
@@ -104,6 +129,7 @@ export class RuledTable {
     // Only SQL may understand the text of its default.
     const ofSql = sqlDefaultsOf(schema).flatMap((each) => this.#fillerOf(each) ?? []);
     this.fillers = withOthers(stored, ofSql);
+    this.sequences = stored.filter((each) => each.sequence !== undefined);
     const used = rules.checks.flatMap(({ condition }) => columnsOfCondition(condition));
     this.ruledPositions = [
       ...new Set(this.#positionsOf([...used, ...rules.references.flatMap(({ on }) => on)])),
@@ -117,6 +143,10 @@ export class RuledTable {
 
   get primary(): IndexLayout {
     return this.indexes[0]!;
+  }
+
+  isInKey({ position }: Filler): boolean {
+    return this.primary.positions.includes(position);
   }
 
   /** The table's defaults, and those that only the row type has. */
@@ -161,16 +191,19 @@ export class RuledTable {
   }
 
   /**
-   * Reads the cells of the key, of the unique indexes and of the rules. Those that the batch lacks are
-   * undefined.
+   * Reads the cells of the key, of the unique indexes, of the rules and of the sequences. Those that the
+   * batch lacks are undefined.
    *
    * @param batch its columns have the values of the table's columns with the same names
    */
   readerOf({ schema, data }: RecordBatch): (row: number) => Cells {
-    const columns = [...new Set([...this.uniquePositions, ...this.ruledPositions])].flatMap((position) => {
-      const column = data.children[schema.names.indexOf(this.schema.fields[position]!.name)];
-      return column === undefined ? [] : [{ position, column, type: cellTypeOf(column.type) }];
-    });
+    const drawn = this.sequences.map(({ position }) => position);
+    const columns = [...new Set([...this.uniquePositions, ...this.ruledPositions, ...drawn])].flatMap(
+      (position) => {
+        const column = data.children[schema.names.indexOf(this.schema.fields[position]!.name)];
+        return column === undefined ? [] : [{ position, column, type: cellTypeOf(column.type) }];
+      },
+    );
     const none: (Cell | undefined)[] = this.schema.fields.map(() => undefined);
     return (row) => {
       const cells = none.slice();
@@ -249,12 +282,33 @@ export class RuledTable {
     const position = this.schema.names.indexOf(by.column);
     const field = this.schema.fields[position];
     if (field === undefined) return undefined;
-    if (by.kind === "sequence")
-      return DataType.isInt(field.type)
-        ? { position, sequence: by, cellType: cellTypeOf(field.type) }
-        : undefined;
+    if (by.kind === "sequence") return this.#sequenceOf(by, position);
     const make = generatorOf(field, by);
-    return make && { position, make };
+    return make && { position, make, isConstant: by.kind === "constant" };
+  }
+
+  #sequenceOf(
+    { column, id, start }: Extract<ColumnDefault, { kind: "sequence" }>,
+    position: number,
+  ): SequenceFiller | undefined {
+    const { type } = this.schema.fields[position]!;
+    if (!DataType.isInt(type)) return undefined;
+    const last = Math.min(2 ** (type.bitWidth - Number(type.isSigned)) - 1, Number.MAX_SAFE_INTEGER);
+    const places = this.indexes.flatMap(({ definition, positions, width }, index) => {
+      const depth = positions.indexOf(position);
+      return depth < 0 || depth >= width ? [] : [{ index, depth, isUnique: definition.unique }];
+    });
+    const unique = places.filter(({ isUnique }) => isUnique);
+    return {
+      position,
+      column,
+      cellType: cellTypeOf(type),
+      isConstant: false,
+      sequence: { id, start, last },
+      isRaised: isRaisedFromStart(id),
+      places,
+      isOnlyInKey: unique.length === 1 && unique[0]!.index === 0,
+    };
   }
 
   #refuseDefault(by: ColumnDefault): never {

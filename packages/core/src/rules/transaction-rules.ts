@@ -19,8 +19,10 @@ import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
 import { CascadeCounts } from "./cascade-counts.ts";
-import { drawFree, generatedColumn, withDefaults } from "./defaults.ts";
+import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
 import { type Flow, run, wait } from "./flow.ts";
+import { drawFree, skipTaken } from "./free-values.ts";
+import { largestIn, largestStored } from "./largest-values.ts";
 import { PartitionedStore, type StoredTables } from "./partitioned-store.ts";
 import { type Obligation, Obligations } from "./references.ts";
 import { addRow, deleteRow, deleteRows, type RowWrite, updateRow, upsertRow } from "./row-writes.ts";
@@ -29,6 +31,7 @@ import { atomically, policyFor, tableIn } from "./rule-store.ts";
 import { type Filler, RuledTable } from "./ruled-table.ts";
 import {
   dropTable,
+  raiseRestored,
   renameTable,
   replaceTable,
   restoreTable,
@@ -186,13 +189,23 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return () => counts.list();
   }
 
+  prepareCommit(): MaybePromise<void> {
+    const verifying = this.verify(false);
+    const { sequences } = this.store;
+    return verifying === undefined ? sequences.raiseMarks() : verifying.then(() => sequences.raiseMarks());
+  }
+
   verifyRestored(name: string): MaybePromise<void> {
     return this.#atomically(name, verifyRestored(this.store, name));
   }
 
-  generate(name: string, column: string, count: number): MaybePromise<Data> {
+  raiseRestored(name: string): MaybePromise<void> {
+    return run(raiseRestored(this.store, name));
+  }
+
+  generate(name: string, column: string, rows: RecordBatch | number): MaybePromise<Data> {
     return this.#withDefault(name, column, (table, filler) =>
-      generatedColumn(this.store, table, filler, count),
+      generatedColumn(this.store, table, filler, rows),
     );
   }
 
@@ -200,6 +213,27 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#withDefault(name, column, (table, filler) =>
       filler.sequence === undefined ? undefined : drawFree(this.store, table, filler, count),
     );
+  }
+
+  skipValues(name: string, column: string, rows: RecordBatch): MaybePromise<void> {
+    return this.#withDefault(name, column, (table, filler) => {
+      if (filler.sequence === undefined) return undefined;
+      const largest = largestIn(rows, filler);
+      if (largest !== undefined) this.store.sequences.skipTo(filler, largest + 1);
+      return skipTaken(this.store, table, filler, () => cellsOfRows(table, rows));
+    });
+  }
+
+  aboveStored(name: string, sequenceId: string): MaybePromise<number | undefined> {
+    const { store } = this;
+    function* search(): Flow<number | undefined> {
+      const table = yield* tableIn(store, name);
+      const filler = table?.sequences.find(({ sequence }) => sequence.id === sequenceId);
+      if (filler === undefined) return undefined;
+      const largest = yield* largestStored(store, table!, filler);
+      return largest === undefined ? filler.sequence.start : largest + 1;
+    }
+    return run(search());
   }
 
   /** For an upload: the rows as they are written to the table, with their defaults. */

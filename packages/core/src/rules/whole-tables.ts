@@ -11,6 +11,7 @@ import { layoutOf } from "../table/partition-layout.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
 import { type Flow, wait } from "./flow.ts";
+import { largestIn, largestOf, largestStored } from "./largest-values.ts";
 import type { PartitionedStore } from "./partitioned-store.ts";
 import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";
 import { checkFit, indexesFor, linkParents, setRules } from "./rule-changes.ts";
@@ -63,6 +64,8 @@ function* refuseReferred(
 /**
  * Replaces the rows and the definition. That drops a parent, unless the definition keeps its referrers.
  * Nothing cascades, and all rules on both sides are verified.
+ *
+ * @param former the stored rows, if the new ones are made of them. Their values are no explicit ones.
  */
 export function* replaceTable(
   store: RuleStore,
@@ -70,8 +73,10 @@ export function* replaceTable(
   rows: RecordBatch,
   definition: TableDefinition | undefined,
   options: WriteOptions | undefined,
+  former: readonly RecordBatch[] = [],
 ): Flow<void> {
   const old = yield* tableIn(store, name);
+  if (old !== undefined) store.sequences.noteRemoval(old);
   const before = old?.rules ?? NO_RULES;
   const after = definition?.rules ?? NO_RULES;
   if (before.referrers.some((each) => !after.referrers.includes(each))) yield* refuseReferred(store, old);
@@ -92,6 +97,10 @@ export function* replaceTable(
   yield* linkParents(store, name, before, after);
   if (after === NO_RULES) return;
   const table = yield* checkFit(store, name);
+  for (const filler of table.sequences) {
+    const largest = largestIn(rows, filler);
+    if (largest !== largestOf(former, filler)) store.sequences.note(filler, largest);
+  }
   for (const obligation of new CheckedBatches(table).add(rows).obligations(true))
     yield* verify(store, obligation);
   for (const { child, bound } of yield* referencesTo(store, table))
@@ -123,12 +132,14 @@ export function* rewriteTable(
     ...(partitioning && { partitioning }),
   };
   yield* wait(store.guardRange(name, ALL_ROWS));
+  const hasSequences = kept?.defaults.some(({ kind }) => kind === "sequence") === true;
   yield* replaceTable(
     store,
     name,
     rows,
     kept === undefined ? definition : { ...definition, rules: kept },
     undefined,
+    hasSequences ? yield* wait(store.readAll(name)) : [],
   );
 }
 
@@ -175,6 +186,14 @@ export function* verifyRestored(store: RuleStore, key: string): Flow<void> {
   yield* linkParents(store, name, NO_RULES, table.rules);
 }
 
+/** TB-27: the marks of a backup may be lost or older than its rows. */
+export function* raiseRestored(store: RuleStore, name: string): Flow<void> {
+  const table = yield* tableIn(store, name);
+  for (const filler of table?.sequences ?? [])
+    store.sequences.note(filler, yield* largestStored(store, table!, filler));
+  yield* wait(store.sequences.raiseMarks());
+}
+
 /** @param to an absent key */
 export function* renameTable(store: RuleStore, from: string, to: string): Flow<void> {
   const { definition } = (yield* wait(store.metadata(from)))!;
@@ -187,6 +206,7 @@ export function* renameTable(store: RuleStore, from: string, to: string): Flow<v
   });
   const rules = definition?.rules;
   if (rules !== undefined) {
+    store.sequences.noteRemoval((yield* tableIn(store, from))!);
     yield* wait(store.metadata(to));
     yield* wait(store.requireRules(to));
   }

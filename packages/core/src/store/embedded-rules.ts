@@ -23,16 +23,15 @@ import type { TableMetadata } from "../row-api/table-metadata.ts";
 import { isSamePartitioning } from "../row-codec/partitioning.ts";
 import type { StoredTables } from "../rules/partitioned-store.ts";
 import { ALL_ROWS, type RuleStore } from "../rules/rule-store.ts";
-import type { RuledTable, Sequence } from "../rules/ruled-table.ts";
-import type { OwnCommit, Sequences } from "../rules/sequences.ts";
+import type { RuledTable } from "../rules/ruled-table.ts";
 import type { TransactionRules } from "../rules/transaction-rules.ts";
+import type { TransactionSequences } from "../rules/transaction-sequences.ts";
 import { encodeDefinition, isGuarded, type TableDefinition } from "../table/definition.ts";
-import type { IndexRange } from "../table/index-range.ts";
+import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import { missingPartition, type PartitionLayout } from "../table/partition-layout.ts";
 import type { TableChange } from "../table/table-change.ts";
 import { lastReadOf } from "../transaction/baselines.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
-import type { MaybePromise } from "../transaction/promise.ts";
 import { definingValue, noteRefusal, readContents } from "../transaction/reads.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
@@ -59,18 +58,16 @@ const byName = (guards: readonly Guard[]) => new Map(guards.map((guard) => [guar
 export class EmbeddedRuleStore implements StoredTables {
   readonly isLocal = true;
   readonly heap = undefined;
+  readonly sequences: TransactionSequences;
   guards: readonly Guard[] = NONE;
   /** Only a transaction with many tables needs it. */
   #guardsByName: Map<string, Guard> | undefined = undefined;
   readonly #state: TransactionState;
-  readonly #sequences: Sequences;
-  readonly #commit: OwnCommit;
   #names = 0;
 
-  constructor(state: TransactionState, sequences: Sequences, commit: OwnCommit) {
+  constructor(state: TransactionState, sequences: TransactionSequences) {
     this.#state = state;
-    this.#sequences = sequences;
-    this.#commit = commit;
+    this.sequences = sequences;
   }
 
   get writes(): RuleStore["writes"] {
@@ -126,6 +123,16 @@ export class EmbeddedRuleStore implements StoredTables {
     return true;
   }
 
+  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): boolean {
+    if (selectRows(this.#open(table), index, query, null).length > 0) return true;
+    if (isGuarded) this.guardRange(table.name, query);
+    return false;
+  }
+
+  hasReplaced(name: string): boolean {
+    return this.#state.entry(name)?.operation.kind === "put";
+  }
+
   use<T>(table: RuledTable, step: (open: TableAccess) => T): T {
     return step(this.#open(table));
   }
@@ -151,10 +158,6 @@ export class EmbeddedRuleStore implements StoredTables {
 
   readAll(name: string): readonly RecordBatch[] {
     return batchesOfContents(readContents(this.#state, this.#state.scope, name, true)!);
-  }
-
-  draw({ id }: Sequence, least: number, count: number): MaybePromise<number> {
-    return this.#sequences.take(id, least, count, this.#commit);
   }
 
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {

@@ -10,6 +10,7 @@ import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
 import { type OwnCommit, Sequences } from "../rules/sequences.ts";
 import { TransactionRules } from "../rules/transaction-rules.ts";
+import { TransactionSequences } from "../rules/transaction-sequences.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
 import { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
@@ -321,7 +322,8 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   }
 
   newRules(state: TransactionState): TransactionRules {
-    return new TransactionRules(new EmbeddedRuleStore(state, this.#sequences, this.#reserve));
+    const sequences = new TransactionSequences(this.#sequences, this.#reserve);
+    return new TransactionRules(new EmbeddedRuleStore(state, sequences));
   }
 
   /** It need not wait for the storage, which writes this commit before any that uses the values (TB-20). */
@@ -329,9 +331,9 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     for (;;) {
       const state = this.start(RESERVING, this.admit(RESERVING), true, false);
       try {
-        const first = body(this.handleOf(state));
+        const result = body(this.handleOf(state));
         silence(Promise.resolve(this.commit(state)));
-        return first;
+        return result;
       } catch (error) {
         state.rollback(undefined);
         // Only another thread can have committed in between.
@@ -522,7 +524,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
       if (state.writes.entries.length === 0) this.commitReads(state);
       else {
         if (this.#storage !== undefined) this.#requireRoom(state);
-        state.rules?.verify(false);
+        state.rules?.prepareCommit();
         written = this.commitWrites(state);
       }
     } catch (error) {

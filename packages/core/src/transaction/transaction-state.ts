@@ -401,6 +401,7 @@ export type Manager = TransactionManager<Value, ConflictPolicy>;
 /** The part of a `RuleKeeper` that the commit uses. */
 export interface OpenRules {
   verify(skipsDeferred: boolean): unknown;
+  prepareCommit(): unknown;
 }
 
 /** The interface that a transaction needs from its store. */

@@ -3,11 +3,13 @@ import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { type BatchTable, batchOfColumns } from "@khonsu/core/tables";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { hasHiddenKey, hiddenKeys, visibleFields } from "../tables/hidden-key.ts";
-import type { TableShape } from "../tables/table-shape.ts";
+import { positionsIn, type TableShape } from "../tables/table-shape.ts";
+import { mixedDefaults } from "../text/mixed-defaults.ts";
 import { isWord, tokensOf } from "../text/tokens.ts";
 import type { Scalar } from "../values/scalar.ts";
 import { scalarAt } from "../values/scalar-column.ts";
 import { fittedFrom } from "./fitted.ts";
+import { takeRows } from "./merge-rows.ts";
 
 /** Consecutive values of a sequence. */
 interface Range {
@@ -73,6 +75,78 @@ export class GeneratedValues {
     return isExtended;
   }
 
+  /** Whether a value that was drawn could collide with another row's. */
+  get mayCollide(): boolean {
+    return [...this.#ranges.keys()].some((column) => this.#isUnique(column));
+  }
+
+  /**
+   * Gives up the ranges in which one of these stored rows has its value.
+   *
+   * @returns whether the statement has to run again
+   */
+  async dropTaken(stored: readonly RecordBatch[]): Promise<boolean> {
+    const size = this.#ranges.size;
+    for (const column of [...this.#ranges.keys()].filter((each) => this.#isUnique(each))) {
+      const rows = stored.flatMap((batch) => {
+        const positions = this.#inRange(column, batch);
+        return positions.length === 0 ? [] : [takeRows([batch], positions)];
+      });
+      for (const batch of rows) await this.#drop(column, batch);
+    }
+    return this.#ranges.size < size;
+  }
+
+  /**
+   * Draws values that differ from the explicit ones in other rows of the same INSERT. The engine would take
+   * such rows for duplicates, so a first run with later values shows them.
+   *
+   * @param runs how often the statement runs
+   * @param run gives the new rows with the sequences at these values; undefined if the statement fails
+   */
+  async avoidExplicit(
+    target: PlannedTarget,
+    runs: number,
+    run: (starts: ReadonlyMap<number, number>) => Promise<RecordBatch | undefined>,
+  ): Promise<void> {
+    const { columns } = this.#shape;
+    if (!columns.some(({ rule }) => rule?.kind === "sequence")) return;
+    const mixed = [...mixedDefaults(tokensOf(target.text))].flatMap(([position, count]) => {
+      const name = target.listed?.[position];
+      const column = name === undefined ? position : positionsOf(columns, [name])[0]!;
+      return columns[column]?.rule?.kind === "sequence" && this.#isUnique(column) ? [{ column, count }] : [];
+    });
+    if (mixed.length === 0) return;
+    for (const { column, count } of mixed) await this.reserve(column, count * runs);
+    const starts = new Map(await this.starts(target));
+    for (const { column, count } of mixed) starts.set(column, starts.get(column)! + count * runs);
+    const rows = await run(starts);
+    for (const { column } of mixed)
+      if (rows !== undefined && this.#inRange(column, rows).length > 0) await this.#drop(column, rows);
+  }
+
+  #isUnique(column: number): boolean {
+    const { constraints, schemaOfRows } = this.#shape;
+    return constraints.some(({ on }) => positionsIn(schemaOfRows, on).includes(column));
+  }
+
+  /** The positions of the rows whose value in the column is one of those drawn. */
+  #inRange(column: number, rows: RecordBatch): number[] {
+    const { first, count } = this.#ranges.get(column)!;
+    const values = rows.getChild(this.#nameOf(column))!;
+    const positions: number[] = [];
+    for (let row = 0; row < rows.numRows; row++) {
+      const value: number | bigint | null = values.get(row);
+      if (value !== null && value >= first && value < first + count) positions.push(row);
+    }
+    return positions;
+  }
+
+  #drop(column: number, rows: RecordBatch): Promise<void> {
+    this.#ranges.delete(column);
+    return this.#table!.skipValues(this.#nameOf(column), rows);
+  }
+
   #nameOf(column: number): string {
     return this.#shape.schemaOfRows.fields[column]!.name;
   }
@@ -99,7 +173,7 @@ export async function withDefaults(
   const [fields, children] = [[...rows.schema.fields], [...rows.data.children]];
   for (const [i, field] of schema.fields.entries()) {
     if (fields[i]?.name === field.name) continue;
-    const data = await table!.generate(field.name, rows.numRows);
+    const data = await table!.generate(field.name, rows);
     fields.splice(i, 0, field.clone({ type: data.type }));
     children.splice(i, 0, data);
   }

@@ -113,6 +113,14 @@ async function attempt(
   if (isInsert(target)) {
     const writer = new TableWriter(snapshot, table.ref.key!, shape);
     if (target.kind === "upsert" && hasHiddenKey(shape.schemaOfRows)) throw needsKey("INSERT OR REPLACE");
+    const readIfNeeded = () => (table.isRead ? readAll() : undefined);
+    await generated.avoidExplicit(target, parameters?.numRows ?? 1, async (starts) =>
+      runOn(context, plan, target, await readIfNeeded(), parameters, starts).then(
+        (result) => newRows(withoutFirst(result, starts.size), shape.schemaOfRows),
+        // The real run reports the error, or has the stored rows that avoid it.
+        (error: unknown) => (isKhonsuError(error, "KHONSU_SQL_INVALID") ? undefined : Promise.reject(error)),
+      ),
+    );
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
     else if (target.kind === "upsert" && replacesSomeColumns(target)) {
       const keyed = writer.withKey();
@@ -121,12 +129,12 @@ async function attempt(
       const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
       rows = await insertResolving(keyed, resolving, run, readAll);
     } else {
-      rows =
-        (await runDirect(plan, shape, undefined, parameters, signal, generated)) ??
-        (await run(table.isRead ? await readAll() : undefined));
-      const added = newRows(rows, shape.schemaOfRows);
-      if (signal?.aborted) throw aborted(signal);
-      if (rows.numRows > 0) await (target.kind === "upsert" ? writer.upsert(added) : writer.insert(added));
+      do {
+        rows =
+          (await runDirect(plan, shape, undefined, parameters, signal, generated)) ??
+          (await run(await readIfNeeded()));
+        if (signal?.aborted) throw aborted(signal);
+      } while (!(await addUnlessTaken(writer, target, newRows(rows, shape.schemaOfRows), generated)));
     }
   } else {
     // Assigning to an inferred key rewrites the whole table, since the new values may repeat.
@@ -159,6 +167,27 @@ async function attempt(
   };
 }
 
+/** @returns false if a generated value is taken, so that the statement has to run again (SQ-18) */
+async function addUnlessTaken(
+  writer: TableWriter,
+  { kind }: PlannedTarget,
+  rows: RecordBatch,
+  generated: GeneratedValues,
+): Promise<boolean> {
+  if (rows.numRows === 0) return true;
+  const isTaken = async () => generated.mayCollide && generated.dropTaken(await writer.colliding(rows));
+  if (kind === "upsert" && (await isTaken())) return false;
+  try {
+    await (kind === "upsert" ? writer.upsert(rows) : writer.insert(rows));
+    return true;
+  } catch (error) {
+    // Only a duplicate has an index. It is found before anything is written.
+    if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && "index" in error && (await isTaken()))
+      return false;
+    throw error;
+  }
+}
+
 /** Only a run shows how many values of a sequence a statement needs, so it may have to run again (SQ-18). */
 async function runDrawing(
   context: ChangeContext,
@@ -177,10 +206,14 @@ async function runDrawing(
       const count = rows.numRows === 0 ? 0 : Number(rows.getChildAt(i)!.get(rows.numRows - 1)) - first + 1;
       if (!(await generated.reserve(column, count))) isReserved = false;
     }
-    const { schema, data, numRows } = rows;
-    if (isReserved)
-      return batchFromColumns(schema.fields.slice(starts.size), data.children.slice(starts.size), numRows);
+    // A conflict clause would skip a row whose generated value is taken, or let it change the stored one.
+    const isTaken = isReserved && target.resolves && (await generated.dropTaken(value?.batches ?? []));
+    if (isReserved && !isTaken) return withoutFirst(rows, starts.size);
   }
+}
+
+function withoutFirst({ schema, data, numRows }: RecordBatch, columns: number): RecordBatch {
+  return batchFromColumns(schema.fields.slice(columns), data.children.slice(columns), numRows);
 }
 
 async function runOn(

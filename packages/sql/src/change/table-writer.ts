@@ -63,6 +63,11 @@ export class TableWriter {
     return toRecordBatch(await this.#table!.matching(this.shape.metadata!, index, rows));
   }
 
+  /** The stored rows that equal one of `rows` in any constraint. */
+  colliding(rows: RecordBatch): Promise<RecordBatch[]> {
+    return Promise.all(this.shape.constraints.map((index) => this.matching(index, rows)));
+  }
+
   async replace(
     old: RecordBatch,
     rows: RecordBatch,

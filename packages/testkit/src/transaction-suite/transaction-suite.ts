@@ -30,6 +30,7 @@ import { REDEFINITION_CASES } from "./tables/redefinition-cases.ts";
 import { REPLACE_CASES } from "./tables/replace-cases.ts";
 import { RULE_CASES } from "./tables/rule-cases.ts";
 import { RULE_CHANGE_CASES } from "./tables/rule-change-cases.ts";
+import { SEQUENCE_CASES } from "./tables/sequence-cases.ts";
 import { UNREAD_TABLE_CASES } from "./tables/unread-table-cases.ts";
 
 export type { SuiteStore, SuiteStores };
@@ -62,6 +63,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...RANGE_CASES,
     ...RULE_CASES,
     ...RULE_CHANGE_CASES,
+    ...SEQUENCE_CASES,
     ...PARTITION_CASES,
     ...PARTITION_VALUE_CASES,
     ...CONVERSION_CASES,

@@ -9,6 +9,7 @@ import {
   encodeQuery,
   type HeapGuard,
   hasSetNull,
+  type IndexQuery,
   type IndexRange,
   layoutOf,
   type OwnCommit,
@@ -23,6 +24,7 @@ import {
   type TableChange,
   type TableDefinition,
   type TableMetadata,
+  TransactionSequences,
 } from "@khonsu/core/tables";
 import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
 import { chunksOf } from "@khonsu/core/values";
@@ -53,8 +55,8 @@ export class ClusterRuleStore implements StoredTables {
   readonly writes: RuleStore["writes"];
   readonly policy: ConflictPolicy;
   readonly heap: HeapGuard;
+  readonly sequences: TransactionSequences;
   readonly #state: ClusterState;
-  readonly #commit: OwnCommit;
   readonly #guards = new GuardLog();
 
   constructor(state: ClusterState, commit: OwnCommit) {
@@ -62,7 +64,7 @@ export class ClusterRuleStore implements StoredTables {
     this.policy = state.policy;
     this.heap = state.host;
     this.#state = state;
-    this.#commit = commit;
+    this.sequences = new TransactionSequences(sequencesOf(state.host.shards), commit);
     state.guards = this.#guards;
   }
 
@@ -136,6 +138,23 @@ export class ClusterRuleStore implements StoredTables {
     });
   }
 
+  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean> {
+    const { name, keyColumn } = table;
+    const write = this.#state.writes.get(name);
+    // The committed table may have other indexes.
+    if (replacesValue(write?.intent) || write?.ownsDefinition === true)
+      return this.use(table, (open) => open.select(index, query, true).length > 0);
+    return andThen(this.#state.tables.range(name, keyColumn, query, false), (range) => {
+      if (range !== undefined && range.rows.length > 0) return true;
+      if (isGuarded) this.#guardOf(name).addRange(encodeQuery(query));
+      return false;
+    });
+  }
+
+  hasReplaced(name: string): boolean {
+    return this.#state.writes.get(name)?.intent.kind === "put";
+  }
+
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {
     return this.#run((operation) => step(this.#open(operation, table)));
   }
@@ -184,10 +203,6 @@ export class ClusterRuleStore implements StoredTables {
     const stored = await committedTables(this.#state, scanPlan(selectionOf(selection)).range, 0);
     const sum = (of: "rows" | "bytes") => stored.reduce((total, each) => total + each[of], 0);
     return { rows: sum("rows"), bytes: sum("bytes") };
-  }
-
-  draw({ id }: { readonly id: string }, least: number, count: number): MaybePromise<number> {
-    return sequencesOf(this.#state.host.shards).take(id, least, count, this.#commit);
   }
 
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {

@@ -12,6 +12,8 @@ import {
   isGuarded,
   isSamePartitioning,
   type LoadOptions,
+  larger,
+  largestIn,
   layoutOf,
   needsRules,
   omittedBy,
@@ -36,6 +38,8 @@ export class CheckedUpload {
   readonly batches: CheckedBatches;
   /** Undefined if the rows suit every mode. */
   readonly mode: LoadOptions["mode"];
+  /** For each sequence of the table, the largest explicit value. */
+  readonly largest: (number | undefined)[] = [];
   readonly #transact: Transact;
 
   private constructor(table: RuledTable, mode: LoadOptions["mode"], transact: Transact) {
@@ -74,9 +78,11 @@ export class CheckedUpload {
         requireSameRules(table.name, table, (await rules.store.metadata(table.name))?.definition);
         return await rules.complete(table, batch);
       });
-    const rows =
-      omittedBy(batch, table).length === 0 ? conformGiven(table, batch) : await this.#transact(complete);
+    const given = conformGiven(table, batch);
+    const rows = omittedBy(batch, table).length === 0 ? given : await this.#transact(complete);
     this.batches.add(rows);
+    for (const [i, filler] of table.sequences.entries())
+      this.largest[i] = larger(this.largest[i], largestIn(given, filler));
     return rows;
   }
 }
@@ -104,6 +110,8 @@ export async function loadByRules(
     requireSameRules(key, table, stored);
     if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
     rules.oblige(checked!.batches.obligations(true));
+    for (const [i, filler] of table!.sequences.entries()) store.sequences.note(filler, checked!.largest[i]);
+    if (mode === "write") store.sequences.noteRemoval(table!);
   }
   const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
   if (mode === "write") await store.put(key, empty, options);

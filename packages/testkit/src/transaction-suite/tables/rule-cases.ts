@@ -1,7 +1,7 @@
 /** Defaults, checks and references for one writer (TB-19 to TB-24 in docs/internals/spec/tables.md). */
 import assert from "node:assert/strict";
 import { optional, rowType, serial, type TransactionContext, uuid } from "@khonsu/core";
-import { Int8, Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
+import { Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
 import { batchTableOf, finish, verifyReferences } from "@khonsu/core/tables";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import { codeOfCall, VIOLATED } from "./orders.ts";
@@ -53,12 +53,12 @@ export const RULE_CASES: Cases = {
     // This client has not seen the table, so its first write is blind.
     for (const write of writes) await stores.settle(stores.second.transact(write));
     assert.deepEqual(await valuesIn(stores, "tickets", "id", "price", "state"), [
-      [1, 5, "held"],
-      [2, 6, "held"],
       [10, 2, "paid"],
       [11, 2, "held"],
       [12, 3, "held"],
       [13, 4, "held"],
+      [14, 5, "held"],
+      [15, 6, "held"],
     ]);
   },
 
@@ -74,16 +74,6 @@ export const RULE_CASES: Cases = {
     assert.equal(
       await stores.settle(stores.second.transact((tx) => ticketsOf(tx).insert({ price: 1 }))),
       1000,
-    );
-  },
-
-  "TB-20: the end of a column's range is an error": async (stores) => {
-    const Small = rowType({ id: serial(new Int8()) }, { key: "id" });
-    await run(stores, (tx) => tx.table("small", Small).insert({ id: 1 }));
-    await run(stores, (tx) => tx.table("small", Small).insert({ id: 127 }));
-    await assert.rejects(
-      run(stores, (tx) => tx.table("small", Small).insert({})),
-      { code: VIOLATED, message: /range of Int8/ },
     );
   },
 

@@ -1,0 +1,109 @@
+/**
+ * The sequences as one transaction uses them. An explicit value counts at once in this process, and the
+ * stored mark passes it before the transaction commits (TB-28). That is one commit at most, however many
+ * values the transaction writes, and never a part of the transaction, so writers do not conflict over it.
+ */
+import type { RecordBatch } from "apache-arrow";
+import type { Cells } from "../engine/cells/cell.ts";
+import { ruledTransactionOf } from "../row-api/rule-keeper.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import { type Flow, run, wait } from "./flow.ts";
+import { largestIn, largestOf, raises } from "./largest-values.ts";
+import type { RuleStore } from "./rule-store.ts";
+import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
+import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
+
+/** @internal */
+export class TransactionSequences {
+  readonly #sequences: Sequences;
+  readonly #commit: OwnCommit;
+  /** The largest explicit values that the stored marks may not have passed. */
+  #explicit: Map<Counter, number> | undefined = undefined;
+  /** Sequences that may never have been told the values which the transaction removes, with their tables. */
+  #removed: Map<SequenceFiller, string> | undefined = undefined;
+  /** Sequences that only this transaction has, and that it has raised above its rows. */
+  #ownRaised: Set<Counter> | undefined = undefined;
+
+  constructor(sequences: Sequences, commit: OwnCommit) {
+    this.#sequences = sequences;
+    this.#commit = commit;
+  }
+
+  /** The first of `count` consecutive values. */
+  draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number> {
+    const counter = this.#sequences.counterOf(filler.sequence);
+    const isReady = (filler.isRaised || counter.isRaised) && this.#explicit?.has(counter) !== true;
+    return isReady ? counter.take(count, this.#commit) : run(this.#raiseAndDraw(store, table, filler, count));
+  }
+
+  /** No smaller value is drawn. */
+  skipTo({ sequence }: SequenceFiller, least: number): void {
+    this.#sequences.counterOf(sequence).skipTo(least);
+  }
+
+  /** Takes note of a value that the transaction writes. */
+  note({ sequence }: SequenceFiller, cell: Cells[number]): void {
+    if (!raises(sequence, cell)) return;
+    const counter = this.#sequences.counterOf(sequence);
+    if (!counter.note(cell)) return;
+    this.#explicit ??= new Map();
+    this.#explicit.set(counter, Math.max(cell, this.#explicit.get(counter) ?? cell));
+  }
+
+  /** @param old the row before, whose values are not explicit */
+  noteChange(table: RuledTable, now: Cells, old: Cells): void {
+    for (const filler of table.sequences) {
+      if (now[filler.position] === old[filler.position]) continue;
+      this.note(filler, now[filler.position]);
+      this.noteRemoval(table);
+    }
+  }
+
+  /** @param oldOf as `old` of `noteChange` */
+  noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void {
+    for (const filler of table.sequences) this.note(filler, largestIn(rows, filler, oldOf));
+  }
+
+  /** Call it if the transaction may take values out of the table. */
+  noteRemoval(table: RuledTable): void {
+    for (const filler of table.sequences) {
+      if (filler.isRaised || this.#sequences.counterOf(filler.sequence).isRaised) continue;
+      this.#removed ??= new Map();
+      this.#removed.set(filler, table.name);
+    }
+  }
+
+  /** Call it before the commit, while the committed tables still have the rows that it removes. */
+  raiseMarks(): MaybePromise<void> {
+    return (this.#explicit ?? this.#removed) === undefined ? undefined : run(this.#raiseMarks());
+  }
+
+  *#raiseMarks(): Flow<void> {
+    for (const [filler, table] of this.#removed ?? []) yield* wait(this.#raiseOnce(table, filler));
+    for (const [counter, value] of this.#explicit ?? []) yield* wait(counter.raiseAbove(value, this.#commit));
+  }
+
+  *#raiseAndDraw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): Flow<number> {
+    const counter = this.#sequences.counterOf(filler.sequence);
+    if (!filler.isRaised && this.#ownRaised?.has(counter) !== true) {
+      yield* wait(this.#raiseOnce(table.name, filler));
+      if (!counter.isRaised) {
+        this.note(filler, largestOf(yield* wait(store.readAll(table.name)), filler));
+        this.#ownRaised = (this.#ownRaised ?? new Set()).add(counter);
+      }
+    }
+    // Only the stored mark shows whether the value lies above all blocks, or in one of another process.
+    const value = this.#explicit?.get(counter);
+    if (value !== undefined) yield* wait(counter.raiseAbove(value, this.#commit));
+    this.#explicit?.delete(counter);
+    return yield* wait(counter.take(count, this.#commit));
+  }
+
+  #raiseOnce(table: string, { sequence }: SequenceFiller): MaybePromise<void> {
+    return this.#sequences
+      .counterOf(sequence)
+      .raiseOnce(this.#commit, (tx) =>
+        ruledTransactionOf(tx).withRules!((rules) => rules.aboveStored(table, sequence.id)),
+      );
+  }
+}
