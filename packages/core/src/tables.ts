@@ -9,6 +9,7 @@ export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { cellOfText } from "./engine/cells/cell.ts";
+export { sqlDefaultColumn, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export { checkTableKey } from "./key.ts";
 export {

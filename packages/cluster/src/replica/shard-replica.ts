@@ -20,7 +20,7 @@ import type {
 import type { LocalValue, Prediction } from "../ports/shard-access.ts";
 import { changesAfter, hasLargeValue, hasMarkersAt } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
-import { ROWS_VERSION } from "../shard/feature-versions.ts";
+import { DEFAULTS_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   mayBeLate,
   newestIdentities,
@@ -268,7 +268,7 @@ export class ShardReplica {
     const latest = Math.max(request.id.birth, proposed, observed, snapshot) as CommitTimestamp;
     if (!this.#admits(latest)) return undefined;
     const switching = this.#features.attemptFor(request.request);
-    if (switching === undefined) return this.#certifications.submit(request);
+    if (switching === undefined) return this.#submit(request);
     return switching.then(() => {
       // Clients check the feature version before they send rows, so this replica lags, or an earlier release
       // has moved the keys.
@@ -277,8 +277,18 @@ export class ShardReplica {
           `Shard ${log.shard} accepts row-level changes only once all nodes have confirmed that they support them`,
         );
       }
-      return this.#certifications.submit(request);
+      return this.#submit(request);
     });
+  }
+
+  /** TB-30: only the shard knows the defaults of a table that a client writes without reading it. */
+  #submit(certification: Certification): Promise<ShardStatus> {
+    const { request } = certification;
+    const takesDefaults =
+      this.#options.log.machine.featureVersion >= DEFAULTS_VERSION && request.writes.length > 0;
+    return this.#certifications.submit(
+      takesDefaults ? { ...certification, request: { ...request, takesDefaults } } : certification,
+    );
   }
 
   #toResponse(status: ShardStatus | undefined): ShardResponse {

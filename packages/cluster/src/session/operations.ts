@@ -12,6 +12,7 @@ import {
   isSameKeyName,
   RowList,
   type Steps,
+  sqlDefaultPositions,
   type TableMetadata,
 } from "@khonsu/core/tables";
 import {
@@ -102,10 +103,16 @@ export function toPartialOperation(
   if (!features.partialRecords || table?.definition === undefined || rows.length > ROW_WRITES_MAX)
     return undefined;
   if (!isSameKeyName(table.keyColumn, keyColumn) || !doRowsFit(table.schema, schema)) return undefined;
+  const defaulted = sqlDefaultPositions(table.schema);
+  const inKey = schema.names.indexOf(table.definition.key[0]!);
+  // A new row of a partial record gets nulls, and no defaults. An update has no cells of the key.
+  const mayNeedDefault = (cells: Cells) =>
+    cells[inKey] !== undefined && defaulted.some((at) => cells[at] === undefined);
   const [puts, keys, deletions]: [Cells[], KeyValue[], PendingRow[]] = [[], [], []];
   for (const row of rows) {
     if (row.onConflict !== "fail" || row.key === null) return undefined;
     if (row.cells === undefined) deletions.push(row);
+    else if (mayNeedDefault(row.cells)) return undefined;
     else {
       puts.push(row.cells);
       keys.push(row.key);

@@ -205,7 +205,8 @@ export function* precomputeWrites(
   changeMode: ChangeMode,
   isNext = false,
 ): Steps<void> {
-  const mode = { ...changeMode, supportsTables: transaction.supportsTables ?? false };
+  const { supportsTables = false, takesDefaults = false } = transaction;
+  const mode = { ...changeMode, supportsTables, takesDefaults };
   for (const given of transaction.writes) {
     const write = withOwnKey(given, versions);
     const { key, operation } = write;
@@ -327,8 +328,8 @@ export function resolveWrites(
   versions: Versions,
   { version, isVote = false }: ChangeMode,
 ): Certified | Extract<Refusal, { kind: "unmergeable" }> {
-  const { supportsTables = false, writes } = transaction;
-  const mode = { version, isVote, supportsTables };
+  const { supportsTables = false, takesDefaults = false, writes } = transaction;
+  const mode = { version, isVote, supportsTables, takesDefaults };
   let installs: readonly Install[] = NO_ITEMS;
   const ignored: string[] = [];
   for (const given of writes) {
@@ -394,7 +395,7 @@ function* written(
     case "merge":
       return yield* merged(base, write, operation.steps, mode);
     case "put": {
-      if (decision !== "merge") return yield* replaced(base, write, operation);
+      if (decision !== "merge") return yield* replaced(base, write, operation, mode);
       const working = mergeBy?.isDefaultKey === true ? ownKeyOf(base) : undefined;
       const own = base?.definition === undefined ? working : base.keyColumn;
       const by = own === undefined ? mergeBy : { keyColumn: own, isRequired: true };

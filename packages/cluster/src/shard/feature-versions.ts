@@ -87,5 +87,8 @@ export const WATCHED_PARTITIONS_VERSION = EARLIER_COMMITS_VERSION;
 /** The feature version from which a reference may set only some of its columns to null (TB-24). */
 export const SET_NULL_VERSION = 9;
 
+/** The feature version from which a transaction may ask for the constant defaults of SQL (TB-30). */
+export const DEFAULTS_VERSION = SET_NULL_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SET_NULL_VERSION;

@@ -51,14 +51,20 @@ const TESTED_NAMES_MAX = 4096;
 type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
 
 export function footprintOf(
-  { writes: given, guards, ...read }: Reads & Pick<ShardTransaction, "guards" | "writes">,
+  {
+    writes: given,
+    guards,
+    takesDefaults = false,
+    ...read
+  }: Reads & Pick<ShardTransaction, "guards" | "takesDefaults" | "writes">,
   versions: Versions,
 ): LockFootprint {
   const written = given.map((write) => withOwnKey(write, versions));
   const writes: string[] = [];
   const rowWrites: RowFootprint[] = [];
   for (const { key, operation } of written) {
-    const names = operation.kind === "rows" ? namesWritten(versions, key, operation) : undefined;
+    const names =
+      operation.kind === "rows" ? namesWritten(versions, key, operation, takesDefaults) : undefined;
     if (names === undefined) {
       writes.push(key);
       continue;
@@ -70,7 +76,7 @@ export function footprintOf(
     const { key } = read;
     if (rowWrites.length > TESTED_NAMES_MAX) return true;
     const { operation } = written.find((write) => write.key === key)!;
-    return affectsRange(versions.newest(key)!.value!, operation as RowsOperation, read);
+    return affectsRange(versions.newest(key)!.value!, operation as RowsOperation, read, takesDefaults);
   };
   const indexReads: IndexRead[] = [];
   let rowsRead = read.rows;
@@ -101,12 +107,17 @@ export function estimatedFootprint(transaction: ShardTransaction, versions: Vers
 }
 
 /** The names of the rows and of their unique values. Undefined: the whole table is locked. */
-function namesWritten(versions: Versions, key: string, operation: RowsOperation): string[] | undefined {
+function namesWritten(
+  versions: Versions,
+  key: string,
+  operation: RowsOperation,
+  takesDefaults: boolean,
+): string[] | undefined {
   const { keyColumn, steps } = operation;
   if (!hasNames(versions, key, keyColumn)) return undefined;
   try {
     const rows = steps.flatMap((step) => keysOfChange({ ...step, keyColumn }));
-    const unique = uniqueLocks(versions.newest(key)!.value!, key, operation);
+    const unique = uniqueLocks(versions.newest(key)!.value!, key, operation, takesDefaults);
     return rows.map((row) => nameOfRow(key, row)).concat(unique);
   } catch (error) {
     // The transaction may still be prepared, because a conflict can drop the rows that do not fit.
@@ -152,6 +163,7 @@ function affectsRange(
   value: ShardValue,
   operation: RowsOperation,
   { key, query, isParent }: IndexRead,
+  takesDefaults: boolean,
 ): boolean {
   const { keyColumn, steps } = operation;
   const table = value.decode() as Rows;
@@ -160,7 +172,7 @@ function affectsRange(
     const changesRow = (step: RowsStep) =>
       hasRowInRange(table, keysOfChange({ ...step, keyColumn }), range, key);
     const putsRow = (step: RowsStep) => {
-      const rows = completedRows(table, key, keyColumn, step);
+      const rows = completedRows(table, key, keyColumn, step, takesDefaults);
       return rows !== undefined && hasAddedRowInRange(table, rows, range, key);
     };
     if (isParent === true)

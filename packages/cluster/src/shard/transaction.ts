@@ -8,6 +8,7 @@ import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { isChangeWithSetNull, isStrictChange, isTextWithSetNull, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import {
+  DEFAULTS_VERSION,
   GUARDS_VERSION,
   MERGE_VERSION,
   MIXED_ROWS_VERSION,
@@ -165,6 +166,7 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { applyMs, guards, writes } = transaction;
+  if (transaction.takesDefaults === true) return DEFAULTS_VERSION;
   if (writes.some(definesSetNull)) return SET_NULL_VERSION;
   if ((guards ?? applyMs) !== undefined) return GUARDS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
@@ -279,6 +281,12 @@ export interface ShardTransaction {
   readonly guards?: readonly RuleGuard[] | undefined;
   /** UP-11, from `GUARDS_VERSION` on: the `uploadApplyMs` of all its shards. @internal */
   readonly applyMs?: number | undefined;
+  /**
+   * TB-30: new rows get the defaults of SQL. The leader sets it from `DEFAULTS_VERSION` on. It is part of the
+   * transaction, so that one which is prepared during the switch keeps the rows that it has voted for.
+   * @internal
+   */
+  readonly takesDefaults?: boolean | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

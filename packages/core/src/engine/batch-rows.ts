@@ -12,6 +12,7 @@ import { assertUnique, firstDuplicate, keysIn } from "./batch-keys.ts";
 import type { Cells } from "./cells/cell.ts";
 import type { CellType } from "./cells/cell-types.ts";
 import { NO_SAVEPOINTS, PendingRow, RowBuffer, type RowResolution } from "./row-buffer.ts";
+import { sqlDefaultColumn, sqlDefaultOf } from "./sql-defaults.ts";
 import type { Table } from "./table.ts";
 import { type BatchRow, completeCells, wideColumnsOf } from "./wide-columns.ts";
 
@@ -45,7 +46,10 @@ export function isHeavyBatch(batch: RecordBatch, tableRows: number): boolean {
 /** The rows with exactly the columns of the table. Those of a declared table may lack optional ones. */
 export function conformAppended(table: Table, batch: RecordBatch): RecordBatch {
   checkRows(batch);
-  return conformBatch(table.schema, batch, table.name, { isPartial: table.definition !== undefined });
+  return conformBatch(table.schema, batch, table.name, {
+    isPartial: table.definition !== undefined,
+    defaultOf: sqlDefaultColumn,
+  });
 }
 
 /** Whether a key occurs twice among the rows and those that a snapshot sees. */
@@ -128,7 +132,9 @@ export function rowsOfBatch(
   let fitting = batch;
   checkRows(batch);
   if (!doRowsFit(table.schema, batch.schema)) {
-    const present = fields.filter(({ name }) => !isPartial || batch.schema.names.includes(name));
+    const present = fields.filter(
+      (field) => batch.schema.names.includes(field.name) || (!isPartial && sqlDefaultOf(field) === undefined),
+    );
     fitting = conformBatch(new Schema(present), batch, table.name, { isPartial });
   }
   const { names } = fitting.schema;
@@ -159,7 +165,11 @@ export function deletionsOf(keys: readonly (KeyValue | null)[]): PendingRow[] {
   return rows;
 }
 
-/** @param sources the batches that the rows came from, which give ordered dictionaries their order */
+/**
+ * A buffer for rows as a log has them, in which a cell that a new row lacks is null (TX-66).
+ *
+ * @param sources the batches that the rows came from, which give ordered dictionaries their order
+ */
 export function filledBuffer(
   table: Table,
   rows: readonly PendingRow[],
@@ -167,6 +177,7 @@ export function filledBuffer(
   keyColumn = table.keyColumn,
 ): RowBuffer {
   const buffer = new RowBuffer(table, keyColumn);
+  buffer.takesDefaults = false;
   if (table.rows.ordered !== undefined) for (const each of sources) buffer.addSource(each, NO_SAVEPOINTS);
   buffer.fill(rows);
   return buffer;

@@ -26,6 +26,7 @@ import { cellOfDecimal, decimalOfCell } from "./cells/decimal-text.ts";
 import { COMPILED_FROM_ROWS, Projection } from "./projection.ts";
 import type { Column } from "./rows/column.ts";
 import type { RowStore } from "./rows/row-store.ts";
+import { sqlDefaultOf, sqlDefaultPositions } from "./sql-defaults.ts";
 
 type Row = Record<string, unknown>;
 
@@ -52,7 +53,7 @@ export function bindTable(type: SomeRowType, table: BoundTable): CellBinding {
 
 export class CellBinding {
   readonly type: SomeRowType;
-  /** A column of the table that the row type lacks and that cannot be null, so that no new row fits. */
+  /** A column of the table that the row type lacks and that has to be given, so that no new row fits. */
   readonly missingField: Field | undefined;
   /** The columns of the row type that the table lacks; undefined if there are none. */
   readonly extraFields: readonly Field[] | undefined;
@@ -70,6 +71,9 @@ export class CellBinding {
   /** For each column of the row type, its field if it has a decimal whose digits nothing else checks. */
   readonly #decimals: readonly (Field | undefined)[];
   readonly #noCells: Cells;
+  /** The columns of the table that have a default of SQL, and for each of the row type whether it does. */
+  readonly #defaulted: readonly Field[];
+  readonly #hasDefault: readonly boolean[];
   readonly #chosen: Projection[] = [];
   #writer: CellWriter<Cell> | undefined = undefined;
   #writesUntilCompiled = COMPILED_FROM_ROWS;
@@ -81,7 +85,11 @@ export class CellBinding {
     const { names } = type.format;
     const { fields } = schema;
     this.type = type;
-    this.missingField = fields.find(({ name, nullable }) => !nullable && !names.includes(name));
+    this.missingField = fields.find(
+      (field) => !field.nullable && !names.includes(field.name) && sqlDefaultOf(field) === undefined,
+    );
+    this.#defaulted = sqlDefaultPositions(schema).map((position) => fields[position]!);
+    this.#hasDefault = names.map((name) => this.#defaulted.some((field) => field.name === name));
     this.extraFields = fieldsNotIn(schema, type.schema.fields);
     this.#names = names;
     this.#numberOfName = new Map(names.map((name, i) => [name, i]));
@@ -121,14 +129,23 @@ export class CellBinding {
   }
 
   /**
-   * The cells of all columns of the row type.
+   * The cells of all columns of the row type, except those that the row omits and that have a default.
    *
    * @param table its key, for messages
    * @throws KhonsuError `KHONSU_INVALID_BATCH` for an unknown column or a value that does not fit;
    * `KHONSU_SCHEMA_MISMATCH` for one that only the table refuses
    */
   cellsOfRow(row: object, table: string): Cells {
+    if (this.omitsDefault(row)) return this.cellsOfGiven(row, table, this.#hasDefault);
     return this.#writer?.ofRow(row, table) ?? this.#cellsOfRowByLoop(row, table);
+  }
+
+  /** Whether the row omits a column with a default of SQL. */
+  omitsDefault(row: object, isWanted?: (field: Field) => boolean): boolean {
+    const fields = this.#defaulted;
+    for (let i = 0; i < fields.length; i++)
+      if ((row as Row)[fields[i]!.name] === undefined && isWanted?.(fields[i]!) !== false) return true;
+    return false;
   }
 
   #cellsOfRowByLoop(row: object, table: string): Cells {

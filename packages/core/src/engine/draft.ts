@@ -38,6 +38,7 @@ import { isNumeric } from "./cells/cell-types.ts";
 import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
+import { sqlDefaultColumn } from "./sql-defaults.ts";
 import { isTableBy, Table } from "./table.ts";
 import type { Derivation, OldRow } from "./undo/table-history.ts";
 import {
@@ -179,7 +180,10 @@ export class Draft {
   #appendChunk(value: PlainValue, chunk: RecordBatch): void {
     const fitting = doRowsFit(value.schema, chunk.schema)
       ? chunk
-      : conformBatch(declaredSchema(value.schema), chunk, this.#name, { isPartial: false });
+      : conformBatch(declaredSchema(value.schema), chunk, this.#name, {
+          isPartial: false,
+          defaultOf: sqlDefaultColumn,
+        });
     this.value = appendChunk(value, fitting, this.#name);
   }
 
@@ -367,7 +371,9 @@ export function bufferOf(
   const isPartial = table.definition !== undefined;
   const { rows, source } = rowsOfBatch(table, fitting, { isPartial, areDistinct, keepsWide: true });
   if (keyColumn === undefined) for (const row of rows) row.origin = "append";
-  return filledBuffer(table, rows, source === undefined ? NONE : [source], keyColumn);
+  const buffer = filledBuffer(table, rows, source === undefined ? NONE : [source], keyColumn);
+  buffer.takesDefaults = true;
+  return buffer;
 }
 
 /** Undefined if the value is already as the change asks. @throws KhonsuError as `planTableChange` */
@@ -412,6 +418,6 @@ export function replaceRows(base: Value | undefined, rows: Value, name: string):
   if (definition === undefined || definitionOf(rows) === definition) return rows;
   const given = batchOfValue(rows, NEWEST);
   checkRows(given);
-  const batch = conformWhole(base!.schema, given, name);
+  const batch = conformWhole(base!.schema, given, name, sqlDefaultColumn);
   return declaredTable(RowStore.over(batch), definition, name).verify();
 }

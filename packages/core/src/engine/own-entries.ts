@@ -169,7 +169,10 @@ export class OwnEntries implements BufferIndex {
     return {
       row,
       before,
-      after: before === undefined ? layout.entryOf(row.cells) : layout.entryAfter(before, row.cells),
+      after:
+        before === undefined
+          ? layout.entryOf(completeRow(reader, row))
+          : layout.entryAfter(before, row.cells),
     };
   }
 

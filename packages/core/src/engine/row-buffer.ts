@@ -23,6 +23,7 @@ import { type Cells, withMissingCells } from "./cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-record.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PREFETCHED_ROWS_MAX, ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
+import { newRowOf, sqlDefaultOf, sqlDefaultPositions } from "./sql-defaults.ts";
 import type { Table } from "./table.ts";
 import type { TableReads } from "./table-reads.ts";
 import type { HistorySegment } from "./undo/table-history.ts";
@@ -55,7 +56,7 @@ export interface Baselines {
 
 export class PendingRow implements RowChange {
   declare readonly key: KeyValue | null;
-  /** Undefined for a deletion. An existing row keeps the missing cells, and a new one gets nulls. */
+  /** Undefined for a deletion. An existing row keeps the missing cells, and a new one gets defaults. */
   declare cells: Cells | undefined;
   /** The id under which the transaction has found the row in the table of its buffer, or -1. */
   declare seenRowId: number;
@@ -138,6 +139,8 @@ export class RowBuffer {
   /** Whether the resolution of a conflict has dropped one of the rows. */
   declare hasIgnored: boolean;
   declare mayHaveMoved: boolean;
+  /** Whether a new row gets the defaults of SQL for the cells that it lacks, and not nulls (TB-30). */
+  declare takesDefaults: boolean;
   /** The columns of the first row that was put, unless the transaction had found the table by then. */
   declare newTableSchema?: Schema | undefined;
   /** Those through which rows were written whose conflicts may be resolved (RW-23). */
@@ -162,6 +165,7 @@ export class RowBuffer {
     this.hasRangeReads = false;
     this.hasIgnored = false;
     this.mayHaveMoved = false;
+    this.takesDefaults = true;
     this.rowTypes = NONE;
     this.entries = undefined;
     this.laterWrites = undefined;
@@ -208,7 +212,7 @@ export class RowBuffer {
       row.position = rows.length;
       this.rows = appended(rows, row);
     } else {
-      follow(row, earlier);
+      follow(row, earlier, this.schema);
       (rows as PendingRow[])[row.position] = row;
       if (earlier.origin === "insert") this.inserts--;
     }
@@ -310,13 +314,11 @@ export class RowBuffer {
   }
 }
 
-function follow(row: PendingRow, earlier: PendingRow): void {
+function follow(row: PendingRow, earlier: PendingRow, schema: Schema): void {
   // After a deletion the row inherits nothing.
   if (row.cells !== undefined)
     row.cells =
-      earlier.cells === undefined
-        ? row.cells.map((cell) => cell ?? null)
-        : withMissingCells(row.cells, earlier.cells);
+      earlier.cells === undefined ? newRowOf(row.cells, schema) : withMissingCells(row.cells, earlier.cells);
   if (earlier.nullFields !== undefined && row.cells !== undefined) addNullFields(row, earlier.nullFields);
   row.position = earlier.position;
   if (row.seenRowId < 0) row.seenRowId = earlier.seenRowId;
@@ -491,6 +493,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   // Another table may have an index on a wide column.
   const wide = isSameTable && rows[0]?.inBatch !== undefined ? gatherWide(rows, table.rows.types) : undefined;
   if (wide !== undefined) rows = rows.map(withoutWideCells);
+  if (buffer.takesDefaults && table.hasSqlDefaults) rows = withNewestDefaults(rows, table, wide);
   const keyColumn =
     buffer.keyColumn === table.keyColumn ? table.keyColumn : keyNameAfter(table.keyColumn, buffer.keyColumn);
   let hasUniqueCells = false;
@@ -516,6 +519,37 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
   const record = new TableWrite(table, changes, keyColumn, ordered, size, hasEffect);
   if (wide !== undefined) record.addWide(wide);
   return fitsSizeBound(table, record) ? record : checkMeasured(table, record);
+}
+
+/** A separate function, because its closure would make each commit allocate a context. */
+function withNewestDefaults(
+  rows: readonly PendingRow[],
+  table: Table,
+  wide: WideColumns | undefined,
+): readonly PendingRow[] {
+  return withDefaults(rows, table, (key) => table.primary.find(key), wide);
+}
+
+/** New rows are copied to get their defaults, since the table may have them when they are resolved again. */
+function withDefaults(
+  rows: readonly PendingRow[],
+  { primary, schema }: Table,
+  rowIdOf: (key: KeyValue) => number,
+  wide?: WideColumns,
+): readonly PendingRow[] {
+  const positions = sqlDefaultPositions(schema).filter((at) => wide?.[at] === undefined);
+  // An update has no cells of the key.
+  const needsAny = ({ cells, key }: PendingRow) =>
+    cells?.[primary.layout.positions[0]!] !== undefined &&
+    positions.some((at) => cells[at] === undefined) &&
+    (key === null || rowIdOf(key) < 0);
+  if (!rows.some(needsAny)) return rows;
+  return rows.map((row) => {
+    if (!needsAny(row)) return row;
+    const cells = row.cells!.slice();
+    for (const at of positions) if (cells[at] === undefined) cells[at] = sqlDefaultOf(schema.fields[at]!);
+    return row.copyWith({ cells });
+  });
 }
 
 function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
@@ -549,7 +583,9 @@ function changesOf({ key, rowId, cells, isMoved }: PendingRow): RowChange[] {
 /** The rows that a snapshot sees with the changes of its transaction, whether or not these could commit. */
 export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: number): RowStore {
   const rows = table.rowsAt(snapshot).copyToRead();
-  const { finalRows } = buffer;
+  const finalRows = table.hasSqlDefaults
+    ? withDefaults(buffer.finalRows, table, (key) => table.rowIdAt(key, snapshot))
+    : buffer.finalRows;
   const ordered = rows.ordered && newOrderOf(rows, finalRows, buffer);
   for (const { key, cells, origin, isMoved } of finalRows) {
     const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);
@@ -669,7 +705,7 @@ export function convertRows(rows: readonly PendingRow[], from: Table, to: Table)
   const positionOf = memoize((field: Field) => positionForNull(to, field));
   return rows.map((row, i) => {
     const copy = row.copyWith({
-      cells: row.isNew ? converted[i] && withNulls(converted[i], to) : converted[i],
+      cells: row.isNew ? converted[i] && completeNew(converted[i], to) : converted[i],
       seenRowId: -1,
     });
     if (copy.nullFields !== undefined) fillNullFields(copy, to, positionOf);
@@ -696,10 +732,13 @@ function positionForNull({ name, schema }: Table, field: Field): number {
   return position;
 }
 
-function withNulls(cells: Cells, { name, schema }: Table): Cells {
-  const missing = schema.fields.find(({ nullable }, i) => !nullable && cells[i] === undefined);
+function completeNew(cells: Cells, { name, schema }: Table): Cells {
+  const row = newRowOf(cells, schema);
+  const missing = schema.fields.find(
+    ({ nullable }, i) => !nullable && cells[i] === undefined && row[i] === null,
+  );
   if (missing !== undefined) throw columnMismatch(name, missing, undefined);
-  return cells.map((cell) => cell ?? null);
+  return row;
 }
 
 function convertCells(rows: readonly (Cells | undefined)[], from: Table, to: Table): (Cells | undefined)[] {

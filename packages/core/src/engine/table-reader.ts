@@ -3,10 +3,11 @@
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import type { CellRow } from "./cells/cell.ts";
+import { type CellRow, withMissingCells } from "./cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import type { PendingRow, RowBuffer } from "./row-buffer.ts";
+import { newRowOf } from "./sql-defaults.ts";
 import type { Table } from "./table.ts";
 
 export interface TableReader {
@@ -48,6 +49,6 @@ export function entryOf(table: Table, index: number, found: Found): SortValue[] 
 export function completeRow({ table, snapshot }: TableReader, { key, cells }: PendingRow): CellRow {
   if (!cells!.includes(undefined)) return cells as CellRow;
   const found = key === null ? undefined : table.rowAt(key, snapshot);
-  const old = found === undefined ? undefined : cellsOf(table, found);
-  return cells!.map((cell, i) => (cell === undefined ? (old?.[i] ?? null) : cell));
+  if (found === undefined) return newRowOf(cells!, table.schema);
+  return withMissingCells(cells!, cellsOf(table, found)) as CellRow;
 }

@@ -25,6 +25,7 @@ import type { IndexLayout } from "./indexes/index-layout.ts";
 import { RowIndex } from "./indexes/row-index.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import type { RowStore } from "./rows/row-store.ts";
+import { sqlDefaultPositions } from "./sql-defaults.ts";
 import { tableLayoutOf } from "./table-layout.ts";
 import { type Derivation, type HistorySegment, TableHistory } from "./undo/table-history.ts";
 import { type LogOwner, UndoLog } from "./undo/undo-log.ts";
@@ -67,6 +68,7 @@ export class Table {
   readonly #noCells: Cells;
   /** The columns of all index entries. */
   readonly entryPositions: readonly number[];
+  readonly hasSqlDefaults: boolean;
 
   /** @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE` */
   constructor(name: string, rows: RowStore, keyColumn: string, definition: TableDefinition | undefined) {
@@ -96,6 +98,7 @@ export class Table {
     this.#layouts = layouts;
     this.#noCells = noCells;
     this.entryPositions = entryPositions;
+    this.hasSqlDefaults = sqlDefaultPositions(schema).length > 0;
   }
 
   get numRows(): number {

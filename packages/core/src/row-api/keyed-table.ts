@@ -21,10 +21,10 @@ import type {
 } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
-import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
+import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
 import type { PartitionLayout } from "../table/partition-layout.ts";
-import { defineOf, SQL_DEFAULT, wantedOf } from "../table/table-change.ts";
+import { defineOf, wantedOf } from "../table/table-change.ts";
 import type { ConflictPolicy, RowPolicy } from "../transaction/conflict-policy.ts";
 import { mergePolicy } from "../transaction/options.ts";
 import { andThen } from "../transaction/promise.ts";
@@ -44,7 +44,7 @@ import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
 import { routerOf } from "./partition-router.ts";
 import { columnsIn } from "./range-query.ts";
-import type { RuleKeeper } from "./rule-keeper.ts";
+import { isRequired, type RuleKeeper } from "./rule-keeper.ts";
 import type { TableAccess, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 import type { TableSource } from "./table-source.ts";
@@ -179,7 +179,7 @@ export class KeyedTable<
     const open = this.#openToAdd(row);
     const { table } = open;
     const binding = this.#bind(open);
-    if (this.#addsByRules(open, binding))
+    if (this.#addsByRules(open, binding, row, true))
       return this.#rules().insert(open, binding, row, this.#policy) as Inserted<K, Key, X>;
     const pending = this.#pendingOf(open, binding, row);
     if (open.find(pending.key!, true) !== undefined)
@@ -210,8 +210,9 @@ export class KeyedTable<
   upsert(row: R | NewRow<R, Defaulted<X>>): void {
     this.#state.checkWritable(this.#scope);
     const open = this.#openToAdd(row);
+    open.awaitDefaults?.(this.#type, row);
     const binding = this.#bind(open);
-    if (this.#addsByRules(open, binding))
+    if (this.#addsByRules(open, binding, row, false))
       return this.#rules().upsert(open.table, binding, row, this.#policy) as undefined;
     const pending = this.#pendingOf(open, binding, row);
     // Only a refusal reads the row. A read would move the baseline of the write (IS-4).
@@ -389,11 +390,21 @@ export class KeyedTable<
     return this.#declare(open) ? this.#openForRow(row) : open;
   }
 
-  /** The rules also supply the defaults that only the row type or SQL has. */
-  #addsByRules(open: TableAccess, { missingField }: CellBinding): boolean {
-    if (open.hasRules) return true;
-    const mayHaveDefault = this.#type.rules !== undefined || missingField?.metadata.has(SQL_DEFAULT) === true;
-    return mayHaveDefault && open.table.definition !== undefined;
+  /**
+   * The rules also supply the defaults that only the row type has. They supply those of SQL if the write
+   * needs them at once: an insert checks its unique values, and an upsert has to find its row.
+   */
+  #addsByRules(
+    { hasRules, table }: TableAccess,
+    binding: CellBinding,
+    row: object,
+    isInsert: boolean,
+  ): boolean {
+    if (hasRules) return true;
+    const { definition } = table;
+    if (definition === undefined) return false;
+    if (this.#type.rules !== undefined) return true;
+    return binding.omitsDefault(row) && (isInsert || omitsRequired(binding, row, definition));
   }
 
   /** In a cluster its methods may return promises, which those of this class pass on to `ClusterTable`. */
@@ -487,6 +498,10 @@ export class KeyedTable<
     this.#source.define(this.#state, this.#name, change, wantedOf(this.#type));
     return true;
   }
+}
+
+function omitsRequired(binding: CellBinding, row: object, definition: TableDefinition): boolean {
+  return binding.omitsDefault(row, (field) => isRequired(field, definition));
 }
 
 /** @throws KhonsuError `KHONSU_INVALID_BATCH` unless the row suits its row type @internal */

@@ -1,14 +1,15 @@
 /**
  * How the handles of a transaction reach the folder `rules/`, to which they pass writes of tables with rules.
  */
-import type { Data, RecordBatch } from "apache-arrow";
+import type { Data, Field, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
+import { sqlDefaultPositions } from "../engine/sql-defaults.ts";
 import type { Table } from "../engine/table.ts";
 import type { TableRules } from "../row-codec/rules.ts";
 import { isGuarded, type TableDefinition } from "../table/definition.ts";
-import { type AlterOptions, type Define, sqlDefaultsOf, type Wanted } from "../table/table-change.ts";
+import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
@@ -125,15 +126,19 @@ export function verifyReferences(tx: TransactionContext, { skipsDeferred = false
 
 /**
  * Whether a write has to pass the rules. That includes a write of a partitioned table, and rows which omit a
- * required column with a default of SQL.
+ * required column with a default of SQL, which a shard below feature version 9 would refuse.
  *
  * @internal
  */
 export function needsRules(table: Omit<TableMetadata, "keyColumn"> | undefined, rows?: RecordBatch): boolean {
   if (table?.definition === undefined) return false;
-  if (isGuarded(table.definition)) return true;
-  return (
-    rows !== undefined &&
-    sqlDefaultsOf(table.schema).some(({ column }) => !rows.schema.names.includes(column))
-  );
+  const { definition, schema } = table;
+  if (isGuarded(definition)) return true;
+  const isOmitted = (field: Field) =>
+    isRequired(field, definition) && !rows!.schema.names.includes(field.name);
+  return rows !== undefined && sqlDefaultPositions(schema).some((at) => isOmitted(schema.fields[at]!));
+}
+
+export function isRequired({ name, nullable }: Field, { key }: TableDefinition): boolean {
+  return !nullable || key.includes(name);
 }

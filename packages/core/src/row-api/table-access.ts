@@ -46,6 +46,8 @@ export interface TableAccess {
   write(row: PendingRow, policy: ConflictPolicy): void;
   /** Called after a write that no read precedes, and whose conflict may be resolved (RW-23). */
   noteRowType(type: SomeRowType): void;
+  /** A client that has not read the table asks whether it has a default for a value that the row omits. */
+  awaitDefaults?(type: SomeRowType, row: object): void;
   /** Undefined in an embedded store. */
   readonly heap?: HeapGuard | undefined;
 }

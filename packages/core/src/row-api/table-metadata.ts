@@ -6,9 +6,7 @@ import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
 import { normalRules } from "../row-codec/rule-options.ts";
-import { NO_RULES, rulesIfAny } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import { sqlDefaultsOf } from "../table/table-change.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 import { keyColumnOf } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
@@ -92,19 +90,15 @@ export function rowTypeOf(
 
 function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {
   const known = knownTypes.get(schema) ?? new Map<string, SomeRowType<Row>>();
-  const defaults = definition === undefined ? [] : sqlDefaultsOf(schema);
-  // An undeclared table may have the same schema object.
-  const name = defaults.length === 0 ? keyColumn : `${keyColumn}\u0000`;
-  let type = known.get(name);
+  let type = known.get(keyColumn);
   if (type === undefined) {
     const key = definition === undefined ? [keyColumn] : columnsOfKey(keyColumn);
     const fields = declaredSchema(schema).fields.map((field) =>
       key.includes(field.name) ? new Field(field.name, field.type, false, field.metadata) : field,
     );
     const names = key.length === 1 ? key[0]! : key;
-    const rules = rulesIfAny({ ...NO_RULES, defaults });
-    type = new RowType<Row, string, unknown>(new Schema(fields), names, {}, [], keyColumn, rules);
-    knownTypes.set(schema, known.set(name, type));
+    type = new RowType<Row, string, unknown>(new Schema(fields), names, {}, [], keyColumn);
+    knownTypes.set(schema, known.set(keyColumn, type));
   }
   return type;
 }

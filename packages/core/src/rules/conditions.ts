@@ -3,9 +3,9 @@ import type { Field, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import { comparableOf, type Measure, measureOf } from "../engine/cells/constants.ts";
 import type { Check, Comparison, RuleValue } from "../row-codec/rules.ts";
 import { compareValues, type SortValue } from "../table/sort-value.ts";
-import { comparableOf, type Measure, measureOf } from "./constants.ts";
 
 /** Null stands for unknown. A cell that the row lacks is null. */
 export type Test = (cells: Cells) => boolean | null;

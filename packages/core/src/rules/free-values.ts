@@ -1,7 +1,7 @@
 /**
  * Draws values of a sequence that no row has in a unique index (TB-20). Explicit values raise the sequence,
- * so one is taken only after the sequence was set back, in a block that was reserved before the explicit value
- * was written, or beside a client of an earlier release.
+ * so one is taken only after the sequence was set back, in a block that was reserved before the explicit
+ * value was written, or beside a client of an earlier release.
  */
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import type { Cells } from "../engine/cells/cell.ts";
@@ -13,7 +13,7 @@ import { largestAfter } from "./largest-values.ts";
 import type { RuleStore } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
 
-/** A client looks up this many ranges of an index for one batch. The commit refuses a duplicate in another. */
+/** A client looks up this many ranges of an index for a batch. The commit refuses any other duplicate. */
 const RANGES_MAX = 256;
 
 /** The rows that need values, with at least their cells in the unique indexes. */

@@ -6,8 +6,8 @@ import { DataType, type Field } from "apache-arrow";
 import { integerKey } from "../arrow/key-value.ts";
 import { holdsText, uuidOfDigits } from "../arrow/text-types.ts";
 import { byteString, type Cell } from "../engine/cells/cell.ts";
+import { cellOfConstant, measureOf, valueType } from "../engine/cells/constants.ts";
 import type { ColumnDefault } from "../row-codec/rules.ts";
-import { cellOfConstant, measureOf, valueType } from "./constants.ts";
 
 const DAY_MS = 86_400_000;
 

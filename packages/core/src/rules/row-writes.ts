@@ -149,7 +149,7 @@ export function storedRow(
   });
 }
 
-/** A row with a generated key is always a new one. A constant in the key finds the row as a given value does. */
+/** A row with a generated key is always new. A constant in the key finds the row as a given value does. */
 export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Filler[]): Flow<void> {
   const { store, table } = write;
   const cells = given as (Cell | undefined)[];

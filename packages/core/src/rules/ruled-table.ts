@@ -5,6 +5,7 @@ import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import type { CellType } from "../engine/cells/flat-cells.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
+import { sqlDefaultOf, sqlDefaultPositions } from "../engine/sql-defaults.ts";
 import { tableLayoutOf } from "../engine/table-layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
@@ -18,7 +19,7 @@ import {
 } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
-import { definitionRefusal, SQL_HIDDEN, sqlDefaultsOf } from "../table/table-change.ts";
+import { definitionRefusal, SQL_HIDDEN } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
 import { generatorOf } from "./generated-values.ts";
 import { isRaisedFromStart } from "./sequence-marks.ts";
@@ -126,8 +127,10 @@ export class RuledTable {
     });
     this.references = rules.references.map((reference) => this.#bind(reference));
     const stored = rules.defaults.map((each) => this.#fillerOf(each) ?? this.#refuseDefault(each));
-    // Only SQL may understand the text of its default.
-    const ofSql = sqlDefaultsOf(schema).flatMap((each) => this.#fillerOf(each) ?? []);
+    const ofSql = sqlDefaultPositions(schema).map((position) => {
+      const cell = sqlDefaultOf(schema.fields[position]!)!;
+      return { position, make: () => cell, isConstant: true };
+    });
     this.fillers = withOthers(stored, ofSql);
     this.sequences = stored.filter((each) => each.sequence !== undefined);
     const used = rules.checks.flatMap(({ condition }) => columnsOfCondition(condition));

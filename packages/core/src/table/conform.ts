@@ -20,11 +20,16 @@ export interface Replaced {
   readonly positions: readonly number[];
 }
 
+/** Undefined if the column has no default. */
+export type DefaultOf = (field: Field, rows: number) => Data | undefined;
+
 export interface ConformOptions {
   /** Whether the rows may lack columns of the table, and may have other columns that hold only null. */
   readonly isPartial: boolean;
   /** Default: all rows are new. */
   readonly replaced?: (() => Replaced) | undefined;
+  /** The values of a column in new rows that lack it, which they may even if they are not partial. */
+  readonly defaultOf?: DefaultOf | undefined;
 }
 
 /**
@@ -52,9 +57,10 @@ export function conformBatch(
   const columns = schema.fields.map((field, position) => {
     const at = fields.findIndex(({ name }) => name === field.name);
     if (at >= 0) return conformColumn(field, fields[at]!, batch.data.children[at]!, key);
-    if (!options.isPartial) throw columnMismatch(key, field, undefined);
+    const defaultOf = options.defaultOf?.(field, 0) && options.defaultOf;
+    if (!options.isPartial && defaultOf === undefined) throw columnMismatch(key, field, undefined);
     replaced ??= options.replaced?.();
-    return keptColumn(field, position, numRows, replaced, key);
+    return keptColumn(field, position, numRows, replaced, key, defaultOf);
   });
   const ranges = numRows === 0 ? [] : [{ source: 0, start: 0, length: numRows }];
   const sources = columns.map((column) => (numRows === 0 ? [] : [column]));
@@ -81,13 +87,15 @@ function keptColumn(
   rows: number,
   replaced: Replaced | undefined,
   key: string,
+  defaultOf: DefaultOf | undefined,
 ): Data {
+  const ofNewRows = (count: number) => defaultOf?.(field, count) ?? nullColumn(field.type, count);
   const hasNewRows = rows > 0 && (replaced === undefined || replaced.positions.includes(-1));
-  if (hasNewRows && !field.nullable) throw columnMismatch(key, field, undefined);
-  if (replaced === undefined || replaced.rows.numRows === 0) return nullColumn(field.type, rows);
+  if (hasNewRows && !field.nullable && defaultOf === undefined) throw columnMismatch(key, field, undefined);
+  if (replaced === undefined || replaced.rows.numRows === 0) return ofNewRows(rows);
   const ranges: RowRange[] = [];
   for (const at of replaced.positions) pushRange(ranges, at < 0 ? 1 : 0, Math.max(at, 0), 1);
-  const sources = [replaced.rows.data.children[position]!, nullColumn(field.type, 1)];
+  const sources = [replaced.rows.data.children[position]!, ofNewRows(1)];
   return gatherColumns([field], [sources], ranges, "used").columns[0]!;
 }
 
@@ -110,8 +118,13 @@ export function isOwnStep(former: Schema, rows: Schema, isDeclared: boolean): bo
 }
 
 /** The rows with exactly the columns of a declared table, to replace all its rows. @internal */
-export function conformWhole(tableSchema: Schema, rows: RecordBatch, key: string): RecordBatch {
+export function conformWhole(
+  tableSchema: Schema,
+  rows: RecordBatch,
+  key: string,
+  defaultOf: DefaultOf | undefined,
+): RecordBatch {
   const schema = declaredSchema(tableSchema);
-  const fitting = conformBatch(schema, rows, key, { isPartial: true });
+  const fitting = conformBatch(schema, rows, key, { isPartial: true, defaultOf });
   return fitting.schema === schema ? fitting : batchOfColumns(schema, fitting.data.children);
 }

@@ -5,7 +5,6 @@ import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { checkSchema } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
-import { memoize } from "../arrow/memoize.ts";
 import { positionsByName, storedName } from "../arrow/schema.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
@@ -19,13 +18,7 @@ import {
 import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
 import { normalRules, rulesOfOptions } from "../row-codec/rule-options.ts";
-import {
-  type ColumnDefault,
-  type DefaultOptions,
-  type RuleOptions,
-  rulesIfAny,
-  type TableRules,
-} from "../row-codec/rules.ts";
+import { type DefaultOptions, type RuleOptions, rulesIfAny, type TableRules } from "../row-codec/rules.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -240,15 +233,6 @@ function pairsOf<T>(
 export const SQL_DEFAULT = "khonsu:default";
 /** Field metadata of the key that SQL adds to a table without one, and does not show. @internal */
 export const SQL_HIDDEN = "khonsu:hidden";
-
-/** The defaults of SQL that every writer applies. An optional column stays null outside SQL. */
-export const sqlDefaultsOf: (schema: Schema) => readonly ColumnDefault[] = memoize(({ fields }) =>
-  fields.flatMap(({ name: column, nullable, metadata }) =>
-    nullable || !metadata.has(SQL_DEFAULT)
-      ? []
-      : [{ column, kind: "constant", value: metadata.get(SQL_DEFAULT)! } as const],
-  ),
-);
 
 function withSqlDefault(field: Field, text: string | null | undefined): Field {
   if (text === undefined) return field;

@@ -11,6 +11,7 @@ import { declaredSchema, hasDictionaries } from "../arrow/dictionaries/index-typ
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { checkIndexes } from "../engine/draft.ts";
+import { sqlDefaultColumn } from "../engine/sql-defaults.ts";
 import { isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { conformBatch, type Replaced } from "../table/conform.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
@@ -91,9 +92,10 @@ export function mergeRows(
 
 /**
  * The rows of an `append` or `upsert` with the columns of `base`. Rows of a row type, and rows for a declared
- * table, may lack columns: those keep their values, or are null in a new row.
+ * table, may lack columns: those keep their values, or have their defaults or null in a new row.
  *
  * @param isNew identifies the rows that inherit no values
+ * @param takesDefaults false for a log entry from before TB-30
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`
  * @internal
  */
@@ -104,10 +106,13 @@ export function conformRows(
   key: string,
   isPartial = definitionOf(base) !== undefined,
   isNew: (row: number) => boolean = () => false,
+  takesDefaults = true,
 ): RecordBatch {
+  const defaultOf = takesDefaults ? sqlDefaultColumn : undefined;
   if (keyColumn !== undefined) checkKeyColumn(base, keyColumn, key);
   if (doRowsFit(base.schema, rows.schema)) return rows;
-  if (keyColumn === undefined) return conformBatch(declaredSchema(base.schema), rows, key, { isPartial });
+  if (keyColumn === undefined)
+    return conformBatch(declaredSchema(base.schema), rows, key, { isPartial, defaultOf });
   const column = keyColumns(base, rows, keyColumn, key);
   const replaced = (): Replaced => {
     const keys = keysIn(rows, keyColumn, key).map((each, row) => (isNew(row) ? null : each));
@@ -115,7 +120,7 @@ export function conformRows(
     // The other values of an ordered dictionary may be those of commits that come after these rows (TX-39).
     return { ...found, rows: withUsedValues(found.rows, { keepsOrdered: false }) };
   };
-  return conformBatch(base.schema, rows, key, { isPartial, replaced });
+  return conformBatch(base.schema, rows, key, { isPartial, replaced, defaultOf });
 }
 
 /**

@@ -3,18 +3,16 @@
  * them out, where it would fill them with null or refuse the rows, and the store supplies their values.
  */
 import { Schema } from "@khonsu/core/apache-arrow";
-import { SQL_DEFAULT, type TableDefinition } from "@khonsu/core/tables";
+import { sqlDefaultPositions, type TableDefinition } from "@khonsu/core/tables";
 
 /** Schema metadata with the names of these columns. Converted rows do not have it. */
 const DEFAULTED = "khonsu:defaulted";
 
-/** The schema to convert rows to. An optional column with only a constant of SQL becomes null. @internal */
+/** The schema to convert rows to. @internal */
 export function withDefaultsOf(schema: Schema, definition: TableDefinition | undefined): Schema {
   const names = [
     ...(definition?.rules?.defaults.map(({ column }) => column) ?? []),
-    ...schema.fields.flatMap(({ name, nullable, metadata }) =>
-      !nullable && metadata.has(SQL_DEFAULT) ? name : [],
-    ),
+    ...sqlDefaultPositions(schema).map((position) => schema.fields[position]!.name),
   ];
   if (names.length === 0) return schema;
   return new Schema(schema.fields, new Map([...schema.metadata, [DEFAULTED, JSON.stringify(names)]]));

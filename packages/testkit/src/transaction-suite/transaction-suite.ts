@@ -31,6 +31,7 @@ import { REPLACE_CASES } from "./tables/replace-cases.ts";
 import { RULE_CASES } from "./tables/rule-cases.ts";
 import { RULE_CHANGE_CASES } from "./tables/rule-change-cases.ts";
 import { SEQUENCE_CASES } from "./tables/sequence-cases.ts";
+import { SQL_DEFAULT_CASES } from "./tables/sql-default-cases.ts";
 import { UNREAD_TABLE_CASES } from "./tables/unread-table-cases.ts";
 
 export type { SuiteStore, SuiteStores };
@@ -64,6 +65,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...RULE_CASES,
     ...RULE_CHANGE_CASES,
     ...SEQUENCE_CASES,
+    ...SQL_DEFAULT_CASES,
     ...PARTITION_CASES,
     ...PARTITION_VALUE_CASES,
     ...CONVERSION_CASES,

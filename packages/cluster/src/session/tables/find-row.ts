@@ -44,7 +44,7 @@ export function findRow(
     // A row without a committed one has to have all required columns.
     const row = found?.cells === undefined ? own.copyWith({ isNew: true }) : own;
     const { cells } = convertRows([row], buffer!.table, table)[0]!;
-    const complete = cells && withMissingCells(cells, found?.cells ?? []).map((cell) => cell ?? null);
+    const complete = cells && (withMissingCells(cells, found?.cells ?? []) as CellRow);
     return { schema: found?.schema ?? table.schema, cells: complete };
   });
 }

@@ -5,6 +5,7 @@
  * Otherwise the client reads the whole value, and applies the transaction's writes to it.
  */
 
+import type { Row } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { type CellRow, keyMismatch, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
@@ -19,6 +20,7 @@ import {
   type IndexRange,
   rangeRead,
   type SomeRowType,
+  sqlDefaultPositions,
   type TableAccess,
   type TableMetadata,
   tableBy,
@@ -104,6 +106,22 @@ export class ShardTable implements TableAccess {
   /** A shard treats each read of rows as a read of the definition. */
   noteRead(): void {}
 
+  /** TB-30: such a value is sent as null, which the shard could not tell from one that was given. */
+  awaitDefaults({ schema }: SomeRowType, row: object): void {
+    if (this.#isKnown || !schema.fields.some(({ name }) => (row as Row)[name] === undefined)) return;
+    const [{ tables }, name] = [this.#state, this.#name];
+    const hasDefaults = () => {
+      const seen = tables.seen(name);
+      return seen !== undefined && sqlDefaultPositions(seen.schema).length > 0;
+    };
+    if (tables.hasSeen(name) && !hasDefaults()) return;
+    this.#operation.awaited("defaults", async () => {
+      // A read would give a blind write of any other table a snapshot to conflict with.
+      await tables.peek(name);
+      if (hasDefaults()) await tables.metadata(name);
+    });
+  }
+
   /** A shard does not know that the row type would declare a table, so that decision counts as a read. */
   noteRowType({ isDeclaring }: SomeRowType): void {
     const state = this.#state;
@@ -123,7 +141,12 @@ export class ShardTable implements TableAccess {
   find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
     // Only a committed row brings the constraints with it.
-    if (isLookup && this.buffer?.find(key) !== undefined) awaitDefinition(this.#operation, this.#name);
+    const own = isLookup ? this.buffer?.find(key) : undefined;
+    if (own !== undefined) awaitDefinition(this.#operation, this.#name);
+    // No row is fetched for an own deletion, but the caller's arguments have to fit the table all the same.
+    const isUnchecked = own !== undefined && own.cells === undefined && !this.#isKnown;
+    const seen = isUnchecked ? this.#state.tables.seen(this.#name) : undefined;
+    if (seen !== undefined) this.#expect(seen.schema);
     const found = this.#operation.awaited("row", () =>
       findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );

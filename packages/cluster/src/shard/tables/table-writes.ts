@@ -21,6 +21,7 @@ import {
   ownKeyOf,
   RowList,
   type Steps,
+  sqlDefaultColumn,
   tableBy,
   tableOfChunks,
 } from "@khonsu/core/tables";
@@ -49,6 +50,8 @@ const ROWS_BY_KEY_MAX = 4096;
 export interface WriteMode extends ChangeMode {
   /** As in `ShardTransaction`. Rows from other clients must match an undeclared table without conversion. */
   readonly supportsTables: boolean;
+  /** Whether new rows get the defaults of SQL for the columns that they lack (TB-30). */
+  readonly takesDefaults: boolean;
 }
 
 /** The result of a put: the rows under the definition that the write gives, or else under that of `base`. */
@@ -56,6 +59,7 @@ export function* replaced(
   base: ShardValue | undefined,
   { key, definition }: Write,
   { value, further = [] }: Extract<KeyOperation, { kind: "put" }>,
+  { takesDefaults }: WriteMode,
 ): Steps<ShardValue> {
   let given = ShardValue.of(value);
   for (const bytes of further) {
@@ -68,7 +72,7 @@ export function* replaced(
   let stored = before === undefined ? given : undefined;
   // The rows of the table are views of the stored bytes, so that the replica holds them only once (UP-7).
   for (const part of [value, ...further]) {
-    const { bytes, rows } = wrapRowErrors(() => conformedPart(part, before?.schema, key));
+    const { bytes, rows } = wrapRowErrors(() => conformedPart(part, before?.schema, key, takesDefaults));
     batches.push(rows);
     if (before !== undefined) stored = stored?.continuedBy([bytes]) ?? ShardValue.ofChunks([bytes]);
     yield;
@@ -84,9 +88,11 @@ function conformedPart(
   bytes: Uint8Array,
   schema: Schema | undefined,
   key: string,
+  takesDefaults: boolean,
 ): { readonly bytes: Uint8Array; readonly rows: RecordBatch } {
   const rows = toBatch(decodeRows(bytes));
-  const fitting = schema === undefined ? rows : conformWhole(schema, rows, key);
+  const defaultOf = takesDefaults ? sqlDefaultColumn : undefined;
+  const fitting = schema === undefined ? rows : conformWhole(schema, rows, key, defaultOf);
   if (fitting === rows) return { bytes, rows };
   const encoded = encodeBatches([fitting]);
   return { bytes: encoded, rows: toBatch(decodeRows(encoded)) };
@@ -278,7 +284,7 @@ function fitting(
   bytes: Uint8Array,
   keyColumn: string | undefined,
   key: string,
-  { supportsTables, version }: WriteMode,
+  { supportsTables, takesDefaults, version }: WriteMode,
   { isPartial, isNew }: Pick<RowsStep, "isPartial" | "isNew">,
 ): Uint8Array {
   const isDeclared = base.definition !== undefined;
@@ -297,6 +303,7 @@ function fitting(
       key,
       isDeclared || isPartial === true,
       () => isNew === true,
+      takesDefaults,
     );
     if (conformed === rows) return bytes;
     if (version < MARKED_NAMES_VERSION) refuseMarkedNames(table.schema, key);

@@ -11,12 +11,17 @@ import type { RowsStep } from "../transaction.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 
 /** @throws KhonsuError if rows do not match the table */
-export function uniqueLocks(value: ShardValue, key: string, { keyColumn, steps }: RowsOperation): string[] {
+export function uniqueLocks(
+  value: ShardValue,
+  key: string,
+  { keyColumn, steps }: RowsOperation,
+  takesDefaults: boolean,
+): string[] {
   if (value.definition === undefined) return [];
   const table = value.decode() as Rows;
   if (!table.declaration!.indexes.some(({ unique }) => unique)) return [];
   return steps.flatMap((step) => {
-    const rows = completedRows(table, key, keyColumn, step);
+    const rows = completedRows(table, key, keyColumn, step, takesDefaults);
     const values = uniqueValuesOf(
       table,
       keysOfChange({ ...step, keyColumn }),
@@ -33,10 +38,11 @@ export function completedRows(
   key: string,
   keyColumn: string,
   { isNew, put }: RowsStep,
+  takesDefaults: boolean,
 ): AddedRows | undefined {
   if (put === undefined) return undefined;
   const list = listOf(put);
   checkKeyColumn(table, keyColumn, key);
   if (list.changes !== undefined && list.fits(table.schema)) return list.rows ?? table.completed(list, key);
-  return conformRows(table, list.batch, keyColumn, key, true, () => isNew === true);
+  return conformRows(table, list.batch, keyColumn, key, true, () => isNew === true, takesDefaults);
 }

@@ -1,10 +1,10 @@
 /** Gives the constants of defaults and checks the type of their columns. */
 import { DataType, DateUnit, type Field, Precision, type TimeUnit } from "apache-arrow";
-import { integerKey, type KeyValue } from "../arrow/key-value.ts";
-import { canonicalUuid, holdsText, holdsUuidBytes, textTypeOf } from "../arrow/text-types.ts";
-import { byteString, type Cell, cellOfText } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
-import type { RuleValue } from "../row-codec/rules.ts";
+import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
+import { canonicalUuid, holdsText, holdsUuidBytes, textTypeOf } from "../../arrow/text-types.ts";
+import type { RuleValue } from "../../row-codec/rules.ts";
+import { byteString, type Cell, cellOfText } from "./cell.ts";
+import { cellTypeOf } from "./cell-types.ts";
 
 /** Values of one kind can be compared. `units` of the stored integer make a 1, a day or a second. */
 export type Measure =
