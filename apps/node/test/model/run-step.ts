@@ -32,7 +32,6 @@ export class Steps {
   async compare(tx: TransactionContext, { steps, results, isRefused }: Expectation): Promise<void> {
     for (const [at, step] of steps.entries()) {
       if (isRefused && at === steps.length - 1) return void (await this.run(tx, step));
-      if (updatesDeletedRow(step, steps.slice(0, at))) continue;
       const result = await this.run(tx, step).catch(violation);
       assert.deepEqual(result, results[at], `Step ${at} gives ${JSON.stringify(result)}`);
     }
@@ -154,15 +153,4 @@ export function violation(error: unknown): string {
   if (error === ABORTED) return ABORTED;
   if ((error as { code?: unknown }).code === VIOLATED) return VIOLATED;
   throw error;
-}
-
-/**
- * The client of a cluster returns false for a row that it has deleted, without fetching the table's columns.
- * So it need not notice that the changes of such an update do not fit.
- */
-function updatesDeletedRow(step: Step, earlier: readonly Step[]): boolean {
-  if (step.kind !== "refused" || step.call !== "update") return false;
-  return earlier.some(
-    (each) => each.kind === "delete" && each.table === step.table && each.id === step.row.id,
-  );
 }

@@ -20,6 +20,15 @@ const short = (id: number) => Short.toBatch([{ id, customer: 1, number: `n${id}`
 type Step = (tx: TransactionContext) => unknown;
 
 export const UNREAD_TABLE_CASES: Cases = {
+  "TB-3: an update of a row that the transaction has deleted has to fit the table too": async (stores) => {
+    await run(stores, (tx) => tx.write("plain", short(1)));
+    const code = await run(stores, async (tx) => {
+      await tx.table("plain", Short).delete(1);
+      return codeOfCall(() => tx.table("plain", Unindexed).update(1, { note: "none" }));
+    });
+    assert.equal(code, "KHONSU_SCHEMA_MISMATCH");
+  },
+
   "TB-6: insert and update reject a unique value at once, also after the transaction's own write": async (
     stores,
   ) => {
