@@ -1,5 +1,8 @@
 import { tableOfKey } from "./partition-key.ts";
 
+/** The table with the marks of sequences, which are no part of the transactions that use them. @internal */
+export const SEQUENCES = "khonsu.sequences.v1";
+
 const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
 
 /**

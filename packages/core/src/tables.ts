@@ -95,15 +95,16 @@ export {
 export { conformGiven } from "./rules/batch-writes.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
-export { larger, largestIn } from "./rules/largest-values.ts";
+export { LargestValues } from "./rules/largest-values.ts";
 export type { StoredTables } from "./rules/partitioned-store.ts";
 export { CheckedBatches } from "./rules/references.ts";
 export { ALL_ROWS, type RuleStore } from "./rules/rule-store.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
-export { carryMarks, restoreMarks, SEQUENCES } from "./rules/sequence-marks.ts";
+export { carryMarks, restoreMarks } from "./rules/sequence-marks.ts";
 export { type OwnCommit, Sequences } from "./rules/sequences.ts";
 export { TransactionRules } from "./rules/transaction-rules.ts";
 export { TransactionSequences } from "./rules/transaction-sequences.ts";
+export { SEQUENCES } from "./system-tables.ts";
 export {
   decodeTableChange,
   type EncodedChange,

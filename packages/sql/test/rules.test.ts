@@ -292,7 +292,7 @@ test.for([false, true])(
     ])
       await expect(ingest(rows("cart: int64, n: int64", row))).rejects.toMatchObject({ code: VIOLATED });
     expect(await ask('select id, n, m, "at" is null from items where id > 2 order by id')).toBe(
-      "10,null,6,false; 11,null,6,false",
+      "10,4,6,false; 11,4,6,false",
     );
   },
 );

@@ -17,6 +17,7 @@
  * installed the very next version counts as the one that has overwritten a read.
  */
 
+import { SEQUENCES } from "../system-tables.ts";
 import { type CommitConflict, conflictOn } from "./commit-conflict.ts";
 import { NONE } from "./growing-list.ts";
 import type { ActiveTransaction } from "./open-transactions.ts";
@@ -71,7 +72,7 @@ export function areReadsCurrent<V>(transaction: ActiveTransaction<V>, ranges: Ra
 
 /**
  * The first key or range that `transaction` has read and that has changed since; undefined if all reads are
- * current.
+ * current. The marks of sequences do not count, since it may have changed them itself (TB-20).
  */
 export function firstOutdatedRead<V>(
   transaction: ActiveTransaction<V>,
@@ -79,6 +80,7 @@ export function firstOutdatedRead<V>(
 ): ReadConflict | undefined {
   let found: ReadConflict | undefined;
   eachOutConflict(transaction, ranges, (kind, key, _overwrittenAt, _overwriterOut, row) => {
+    if (key === SEQUENCES) return true;
     found = conflictOn(kind, key, row);
     return false;
   });

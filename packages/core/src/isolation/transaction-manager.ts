@@ -240,8 +240,9 @@ export class TransactionManager<V, P> {
   #certifyWriter(transaction: ActiveTransaction<V>, writes: readonly WriteEntry<V, P>[]): number {
     if (areReadsCurrent(transaction, this.ranges)) return 0;
     // TB-6: such a write follows a concurrent commit, so the transaction cannot be ordered at its snapshot.
-    if (takesFreedValue(writes, transaction.snapshotAt))
-      throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", firstOutdatedRead(transaction, this.ranges)!);
+    const outdated =
+      takesFreedValue(writes, transaction.snapshotAt) && firstOutdatedRead(transaction, this.ranges);
+    if (outdated) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", outdated);
     const { danger, earliestOut } = dangerAsWriter(transaction, writes, this.ranges, this.rows);
     if (danger !== undefined) throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", danger);
     return earliestOut;

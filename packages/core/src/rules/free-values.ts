@@ -89,7 +89,7 @@ function* skipRuns(
 
 /** A row with a null collides with none. A column that has no value yet is tested when it gets one. */
 function runsOf(store: RuleStore, table: RuledTable, filler: SequenceFiller, rows?: NewRows): Run[] {
-  return filler.places.flatMap(({ index, depth, isUnique }) => {
+  return filler.inIndexes.flatMap(({ index, depth, isUnique }) => {
     if (!isUnique) return [];
     if (depth === 0) return [{ index, prefix: [] }];
     const runs = new Map<unknown, Run>();

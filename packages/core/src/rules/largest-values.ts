@@ -7,8 +7,8 @@ import { type Bound, FIRST, type IndexQuery, LAST } from "../table/index-range.t
 import { layoutOf } from "../table/partition-layout.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { type Flow, wait } from "./flow.ts";
-import { type RuleStore, tableIn } from "./rule-store.ts";
-import type { IndexPlace, RuledTable, SequenceFiller } from "./ruled-table.ts";
+import { type RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
+import type { IndexPart, RuledTable, SequenceFiller } from "./ruled-table.ts";
 import type { Sequence } from "./sequences.ts";
 
 /** A client that searches a table holds this many of its rows at a time. */
@@ -45,11 +45,30 @@ export function largestIn(
   return largest;
 }
 
+/** The largest values in the batches of an upload, which no transaction sees. @internal */
+export class LargestValues {
+  readonly #table: RuledTable;
+  readonly #values: (number | undefined)[] = [];
+
+  constructor(table: RuledTable) {
+    this.#table = table;
+  }
+
+  add(rows: RecordBatch): void {
+    for (const [i, filler] of this.#table.sequences.entries())
+      this.#values[i] = larger(this.#values[i], largestIn(rows, filler));
+  }
+
+  noteIn(sequences: SequenceUse): void {
+    for (const [i, filler] of this.#table.sequences.entries()) sequences.note(filler, this.#values[i]);
+  }
+}
+
 export function largestOf(batches: readonly RecordBatch[], filler: SequenceFiller): number | undefined {
   return batches.reduce<number | undefined>((most, rows) => larger(most, largestIn(rows, filler)), undefined);
 }
 
-export function larger(a: number | undefined, b: number | undefined): number | undefined {
+function larger(a: number | undefined, b: number | undefined): number | undefined {
   return a === undefined || b === undefined ? (a ?? b) : Math.max(a, b);
 }
 
@@ -95,9 +114,9 @@ function* largestByPages(
   table: RuledTable,
   filler: SequenceFiller,
 ): Flow<number | undefined> {
-  const place: IndexPlace | undefined = filler.places.toSorted((a, b) => a.depth - b.depth)[0];
-  const index = place?.index ?? 0;
-  if (place?.depth === 0) return yield* largestAfter(store, table, filler, index, []);
+  const part: IndexPart | undefined = filler.inIndexes.toSorted((a, b) => a.depth - b.depth)[0];
+  const index = part?.index ?? 0;
+  if (part?.depth === 0) return yield* largestAfter(store, table, filler, index, []);
   let largest: number | undefined;
   for (let high: Bound = LAST; ; ) {
     const rows = yield* lastRows(store, table, index, { low: FIRST, high, limit: PAGE_ROWS });
@@ -107,7 +126,7 @@ function* largestByPages(
     }
     if (rows.length < PAGE_ROWS) return largest;
     const last = rows.at(-1)!;
-    const length = raises(filler.sequence, last[filler.position]) ? place?.depth : undefined;
+    const length = raises(filler.sequence, last[filler.position]) ? part?.depth : undefined;
     high = { values: table.indexes[index]!.entryOf(last, last, length), isAfter: false };
   }
 }

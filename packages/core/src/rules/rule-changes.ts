@@ -54,7 +54,7 @@ export function* defineRules(
   const stored = before?.definition?.rules ?? NO_RULES;
   const isGone = (column: string) =>
     change.reusesNames !== true && before?.definition?.retiredColumns.includes(column) === true;
-  // A new sequence is told the values that are at hand. Committed rows are searched at its first use (TB-29).
+  // A new sequence is told the values in the transaction. Committed rows are searched at first use (TB-29).
   const isOwn = store.hasReplaced(name);
   const newId = (column: string) =>
     newSequenceId(store.uniqueName(), isOwn || before?.schema.names.includes(column) !== true);
@@ -142,7 +142,7 @@ function* fillNewColumns(
   };
   const table = RuledTable.of(name, plan.schema, { ...plan.definition, rules });
   // The stored rows lack the column, so no value is taken.
-  const omitted = omittedBy(rows, table).map((filler) => ({ ...filler, places: [] }));
+  const omitted = omittedBy(rows, table).map((filler) => ({ ...filler, inIndexes: [] }));
   const filled = yield* withDefaults(store, table, rows, undefined, omitted);
   yield* wait(store.replaceTable(name, filled, plan.definition, { onConflict: "fail" }));
 }

@@ -16,8 +16,25 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { UndoableWrites } from "../transaction/transaction-state.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
 import { type Flow, wait } from "./flow.ts";
-import { RuledTable } from "./ruled-table.ts";
-import type { TransactionSequences } from "./transaction-sequences.ts";
+import { RuledTable, type SequenceFiller } from "./ruled-table.ts";
+
+/** The sequences as one transaction uses them. @internal */
+export interface SequenceUse {
+  /** The first of `count` consecutive values. */
+  draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number>;
+  /** No smaller value is drawn. */
+  skipTo(filler: SequenceFiller, least: number): void;
+  /** Takes note of a value that the transaction writes. */
+  note(filler: SequenceFiller, cell: Cells[number]): void;
+  /** @param old the row before, whose values are not explicit */
+  noteChange(table: RuledTable, now: Cells, old: Cells): void;
+  /** @param oldOf as `old` of `noteChange` */
+  noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void;
+  /** Call it if the transaction may take values out of the table. */
+  noteRemoval(table: RuledTable): void;
+  /** Call it before the commit, while the committed tables still have the rows that it removes. */
+  raiseMarks(): MaybePromise<void>;
+}
 
 /** @internal */
 export interface RuleStore {
@@ -28,7 +45,7 @@ export interface RuleStore {
   readonly heap: HeapGuard | undefined;
   /** Undefined unless the transaction counts them. */
   readonly cascades?: CascadeCounts | undefined;
-  readonly sequences: TransactionSequences;
+  readonly sequences: SequenceUse;
   /** A name that no other call in any store returns. */
   uniqueName(): string;
   /** The table for this transaction. It calls `guardRules`. */

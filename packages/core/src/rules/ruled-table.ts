@@ -43,13 +43,13 @@ export interface SequenceFiller {
   readonly sequence: Sequence;
   /** False if the column may have values that the sequence was never told (TB-29). */
   readonly isRaised: boolean;
-  readonly places: readonly IndexPlace[];
+  readonly inIndexes: readonly IndexPart[];
   /** Whether the primary key has the column, and no other unique index does. */
   readonly isOnlyInKey: boolean;
 }
 
 /** Where a column is among those of an index. */
-export interface IndexPlace {
+export interface IndexPart {
   readonly index: number;
   /** The number of columns before it. */
   readonly depth: number;
@@ -297,11 +297,11 @@ export class RuledTable {
     const { type } = this.schema.fields[position]!;
     if (!DataType.isInt(type)) return undefined;
     const last = Math.min(2 ** (type.bitWidth - Number(type.isSigned)) - 1, Number.MAX_SAFE_INTEGER);
-    const places = this.indexes.flatMap(({ definition, positions, width }, index) => {
+    const inIndexes = this.indexes.flatMap(({ definition, positions, width }, index) => {
       const depth = positions.indexOf(position);
       return depth < 0 || depth >= width ? [] : [{ index, depth, isUnique: definition.unique }];
     });
-    const unique = places.filter(({ isUnique }) => isUnique);
+    const unique = inIndexes.filter(({ isUnique }) => isUnique);
     return {
       position,
       column,
@@ -309,7 +309,7 @@ export class RuledTable {
       isConstant: false,
       sequence: { id, start, last },
       isRaised: isRaisedFromStart(id),
-      places,
+      inIndexes,
       isOnlyInKey: unique.length === 1 && unique[0]!.index === 0,
     };
   }

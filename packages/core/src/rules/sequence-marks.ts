@@ -5,11 +5,9 @@
 import { Float64, type RecordBatch, Utf8 } from "apache-arrow";
 import { rowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
+import { SEQUENCES } from "../system-tables.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
-
-/** The table of the marks. @internal */
-export const SEQUENCES = "khonsu.sequences.v1";
 
 const SequenceMark = rowType({ id: new Utf8(), next: new Float64() }, { key: "id" });
 

@@ -9,12 +9,12 @@ import { ruledTransactionOf } from "../row-api/rule-keeper.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { type Flow, run, wait } from "./flow.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
-import type { RuleStore } from "./rule-store.ts";
+import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
 import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
 
 /** @internal */
-export class TransactionSequences {
+export class TransactionSequences implements SequenceUse {
   readonly #sequences: Sequences;
   readonly #commit: OwnCommit;
   /** The largest explicit values that the stored marks may not have passed. */
@@ -29,19 +29,16 @@ export class TransactionSequences {
     this.#commit = commit;
   }
 
-  /** The first of `count` consecutive values. */
   draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number> {
     const counter = this.#sequences.counterOf(filler.sequence);
     const isReady = (filler.isRaised || counter.isRaised) && this.#explicit?.has(counter) !== true;
     return isReady ? counter.take(count, this.#commit) : run(this.#raiseAndDraw(store, table, filler, count));
   }
 
-  /** No smaller value is drawn. */
   skipTo({ sequence }: SequenceFiller, least: number): void {
     this.#sequences.counterOf(sequence).skipTo(least);
   }
 
-  /** Takes note of a value that the transaction writes. */
   note({ sequence }: SequenceFiller, cell: Cells[number]): void {
     if (!raises(sequence, cell)) return;
     const counter = this.#sequences.counterOf(sequence);
@@ -50,7 +47,6 @@ export class TransactionSequences {
     this.#explicit.set(counter, Math.max(cell, this.#explicit.get(counter) ?? cell));
   }
 
-  /** @param old the row before, whose values are not explicit */
   noteChange(table: RuledTable, now: Cells, old: Cells): void {
     for (const filler of table.sequences) {
       if (now[filler.position] === old[filler.position]) continue;
@@ -59,12 +55,10 @@ export class TransactionSequences {
     }
   }
 
-  /** @param oldOf as `old` of `noteChange` */
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void {
     for (const filler of table.sequences) this.note(filler, largestIn(rows, filler, oldOf));
   }
 
-  /** Call it if the transaction may take values out of the table. */
   noteRemoval(table: RuledTable): void {
     for (const filler of table.sequences) {
       if (filler.isRaised || this.#sequences.counterOf(filler.sequence).isRaised) continue;
@@ -73,7 +67,6 @@ export class TransactionSequences {
     }
   }
 
-  /** Call it before the commit, while the committed tables still have the rows that it removes. */
   raiseMarks(): MaybePromise<void> {
     return (this.#explicit ?? this.#removed) === undefined ? undefined : run(this.#raiseMarks());
   }

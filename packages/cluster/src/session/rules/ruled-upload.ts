@@ -11,9 +11,8 @@ import {
   encodeDefinition,
   isGuarded,
   isSamePartitioning,
+  LargestValues,
   type LoadOptions,
-  larger,
-  largestIn,
   layoutOf,
   needsRules,
   omittedBy,
@@ -38,12 +37,12 @@ export class CheckedUpload {
   readonly batches: CheckedBatches;
   /** Undefined if the rows suit every mode. */
   readonly mode: LoadOptions["mode"];
-  /** For each sequence of the table, the largest explicit value. */
-  readonly largest: (number | undefined)[] = [];
+  readonly explicit: LargestValues;
   readonly #transact: Transact;
 
   private constructor(table: RuledTable, mode: LoadOptions["mode"], transact: Transact) {
     this.batches = new CheckedBatches(table);
+    this.explicit = new LargestValues(table);
     this.mode = mode;
     this.#transact = transact;
   }
@@ -81,8 +80,7 @@ export class CheckedUpload {
     const given = conformGiven(table, batch);
     const rows = omittedBy(batch, table).length === 0 ? given : await this.#transact(complete);
     this.batches.add(rows);
-    for (const [i, filler] of table.sequences.entries())
-      this.largest[i] = larger(this.largest[i], largestIn(given, filler));
+    this.explicit.add(given);
     return rows;
   }
 }
@@ -110,7 +108,7 @@ export async function loadByRules(
     requireSameRules(key, table, stored);
     if ((checked!.mode ?? mode) !== mode) throw refuse(`they were uploaded for the mode ${checked!.mode}`);
     rules.oblige(checked!.batches.obligations(true));
-    for (const [i, filler] of table!.sequences.entries()) store.sequences.note(filler, checked!.largest[i]);
+    checked!.explicit.noteIn(store.sequences);
     if (mode === "write") store.sequences.noteRemoval(table!);
   }
   const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
