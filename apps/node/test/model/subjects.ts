@@ -58,6 +58,8 @@ export interface Subject {
   /** Returns the same rows in the form in which transactions pass them to the store. */
   convert?(batch: RecordBatch): RecordBatch;
   restart(): Promise<void>;
+  /** Whether a store may still have reserved values of sequences after `restart`. Default: false. */
+  readonly keepsBlocks?: boolean;
   close(): Promise<void>;
 }
 
@@ -70,7 +72,7 @@ async function command(...args: string[]): Promise<void> {
 
 export async function inMemory(): Promise<Subject> {
   const store = await Khonsu.open();
-  return { store, settle, restart: async () => {}, close: () => store.close() };
+  return { store, settle, restart: async () => {}, keepsBlocks: true, close: () => store.close() };
 }
 
 export function onOwnStorage(): Promise<Subject> {
@@ -159,6 +161,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
   const subject = {
     store: cluster.node(1).session(),
     runtime,
+    keepsBlocks: true,
     async settle<T>(promise: Promise<T>, needsRealTime = false) {
       let isPending = needsRealTime;
       promise.finally(() => (isPending = false)).catch(() => {});
@@ -267,6 +270,7 @@ export async function etcdCluster(endpoints: readonly string[]): Promise<Subject
     get store() {
       return cluster.node(id);
     },
+    keepsBlocks: true,
     settle,
     async restart() {
       id = 1 + (id % 3);

@@ -1,5 +1,6 @@
 /** Declares the model test of one kind of store. `KHONSU_SEED` sets the first seed. */
 import { test } from "vitest";
+import { runKeys } from "./keys/run-keys.ts";
 import { KEYS, type KeyKind, type ProgramOptions } from "./program.ts";
 import { runRules } from "./rules/run-rules.ts";
 import { runProgram } from "./run-program.ts";
@@ -38,4 +39,8 @@ export function testSubject(name: string, open: (seed: number) => Promise<Subjec
   test.each(seeds)(`${name} agrees with SQLite, with partitions, seed %i`, agrees(true));
   test.each(seeds)(`${name} has the rules of SQLite, seed %i`, hasRules(false));
   test.each(seeds)(`${name} has the rules of SQLite, with partitions, seed %i`, hasRules(true));
+  test.each(seeds)(`${name} loses no row to a generated key, seed %i`, async (seed) => {
+    const subject = await open(seed);
+    await runKeys(subject, { seed, length: Math.ceil(size.length / 4) }).finally(() => subject.close());
+  });
 }
