@@ -1,10 +1,11 @@
-// Bugs in defaults, references and checks (TB-19 to TB-27 in docs/internals/spec/tables.md).
+// Bugs in defaults, references and checks (TB-19 to TB-30 in docs/internals/spec/tables.md).
 
 import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.ts";
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const shardTrial = testTrial("cluster", "src/shard/tables/rule-guards.test.ts");
+const clusterTrial = testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", "TB-(28|30)");
 const simulatedTrial = testTrial("cluster", "test/simulated/rules.slow.test.ts");
 
 const mutants: readonly Mutant[] = [
@@ -98,6 +99,43 @@ const mutants: readonly Mutant[] = [
     file: core("rules/sequence-marks.ts"),
     search: "advanceMark(tx, id, next)));",
     replace: "[tx, id, next]));",
+  },
+  {
+    name: "tb-20-generated-key-replaces",
+    description: "An upsert of a batch treats a generated key as a given one, and does not test it.",
+    file: core("rules/free-values.ts"),
+    search: "if (!areTaken.includes(true)) return first;",
+    replace: "if (areTaken.length >= 0) return first;",
+  },
+  {
+    name: "tb-28-mark-not-raised-at-commit",
+    trial: clusterTrial,
+    description: "An explicit value counts only in the process that has written it.",
+    file: core("rules/transaction-sequences.ts"),
+    search: "if (!counter.note(cell)) return;",
+    replace: "if (!counter.note(cell) || cell > 0) return;",
+  },
+  {
+    name: "tb-28-end-raises",
+    description: "A value at the end of the range uses the sequence up.",
+    file: core("rules/largest-values.ts"),
+    search: "cell >= start && cell < last",
+    replace: "cell >= start && cell <= last",
+  },
+  {
+    name: "tb-29-raised-after-deletion",
+    description: "A stored sequence is raised only at its first value, when its largest row may be gone.",
+    file: core("rules/transaction-sequences.ts"),
+    search: "this.#removed.set(filler, table.name);",
+    replace: "",
+  },
+  {
+    name: "tb-30-leader-marks-nothing",
+    trial: clusterTrial,
+    description: "A shard stores null for a column with a default of SQL that a blind write omits.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "featureVersion >= DEFAULTS_VERSION",
+    replace: "featureVersion > DEFAULTS_VERSION",
   },
 ];
 
