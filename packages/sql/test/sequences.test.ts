@@ -60,6 +60,12 @@ test.for(Object.entries(KEYS))(
   },
 );
 
+test("a value that is drawn again avoids the explicit ones too", async () => {
+  await orders(KEYS["the end of the key"], "select setval('orders_id_seq', 1)");
+  await ask("insert into orders values (1, default, 'a'), (1, 4, 'b') on conflict do nothing");
+  expect(await ask("select string_agg(item, '' order by id) from orders")).toBe("teajamoilba");
+});
+
 test("explicit values raise the sequence, and setval lowers it for good", async () => {
   await orders(KEYS["the end of the key"], "delete from orders where id = 3");
   const next = () => ask("insert into orders (shop, item) values (2, 'new') returning id");

@@ -22,6 +22,8 @@ export class GeneratedValues {
   readonly #shape: TableShape;
   /** By the positions of their columns. A statement that runs again uses the same values. */
   readonly #ranges = new Map<number, Range>();
+  /** Set if the statement has explicit values too, which each new range has to avoid. */
+  #avoidExplicit: (() => Promise<void>) | undefined = undefined;
 
   constructor(table: BatchTable | undefined, shape: TableShape) {
     this.#table = table;
@@ -94,7 +96,9 @@ export class GeneratedValues {
       });
       for (const batch of rows) await this.#drop(column, batch);
     }
-    return this.#ranges.size < size;
+    if (this.#ranges.size === size) return false;
+    await this.#avoidExplicit?.();
+    return true;
   }
 
   /**
@@ -117,12 +121,15 @@ export class GeneratedValues {
       return columns[column]?.rule?.kind === "sequence" && this.#isUnique(column) ? [{ column, count }] : [];
     });
     if (mixed.length === 0) return;
-    for (const { column, count } of mixed) await this.reserve(column, count * runs);
-    const starts = new Map(await this.starts(target));
-    for (const { column, count } of mixed) starts.set(column, starts.get(column)! + count * runs);
-    const rows = await run(starts);
-    for (const { column } of mixed)
-      if (rows !== undefined && this.#inRange(column, rows).length > 0) await this.#drop(column, rows);
+    this.#avoidExplicit = async () => {
+      for (const { column, count } of mixed) await this.reserve(column, count * runs);
+      const starts = new Map(await this.starts(target));
+      for (const { column, count } of mixed) starts.set(column, starts.get(column)! + count * runs);
+      const rows = await run(starts);
+      for (const { column } of mixed)
+        if (rows !== undefined && this.#inRange(column, rows).length > 0) await this.#drop(column, rows);
+    };
+    await this.#avoidExplicit();
   }
 
   #isUnique(column: number): boolean {
