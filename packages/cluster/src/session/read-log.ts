@@ -184,10 +184,9 @@ export class ReadLog {
 function withoutMarks(range: KeyRange): KeyRange[] {
   if (!contains(range, SEQUENCES)) return [range];
   const below = { low: range.low, high: SEQUENCES, isHighIncluded: false };
-  return [
-    ...(range.low === SEQUENCES ? [] : [below]),
-    ...(range.high === SEQUENCES ? [] : [{ ...range, low: `${SEQUENCES}\u0000` }]),
-  ];
+  const above = { ...range, low: `${SEQUENCES}\u0000` };
+  // A node refuses an empty range that is not in its shard.
+  return [below, above].filter((each) => contains(each, each.low));
 }
 
 /** One range for two, if the upper one begins with the first key after the lower one. */
