@@ -71,6 +71,21 @@ inEachStore((it) => {
     expect((await all()).slice(1)).toEqual([[], [], ["1,", "2,"]]);
   });
 
+  test.each(["cascade", "restrict"])("nor does it with a key of two columns and %s", async (action) => {
+    await it.sql(
+      "create table users (shop int, id serial, name text, primary key (shop, id))",
+      `create table carts (n int primary key, shop int, id int,
+        foreign key (shop, id) references users on delete ${action})`,
+      "insert into users values (1, 1, 'ann'), (1, 2, 'bob')",
+      "insert into carts values (1, 1, 1)",
+      "select setval('users_id_seq', 1, false)",
+    );
+    const refusal = await refusalOf(it.put("users", "shop,name\n1,bob\n1,ann"));
+    expect(refusal).toContain('"carts"');
+    expect(refusal.includes("--cascade")).toBe(action === "cascade");
+    expect(await it.rows("users")).toEqual(["1,1,ann", "1,2,bob"]);
+  });
+
   test("rows of the file that a cascade would delete count too", async () => {
     await it.sql(
       "create table tree (id int primary key, up int references tree on delete cascade)",
