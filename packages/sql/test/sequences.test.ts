@@ -49,6 +49,7 @@ test.for(Object.entries(KEYS))(
       ["insert", ""],
       ["insert or replace", ""],
       ["insert", "on conflict do nothing"],
+      ["insert", `on conflict (${/key \((.*?)\)/.exec(key)![1]}) do nothing`],
     ]) {
       await orders(key);
       await ask(
@@ -64,6 +65,18 @@ test("a value that is drawn again avoids the explicit ones too", async () => {
   await orders(KEYS["the end of the key"], "select setval('orders_id_seq', 1)");
   await ask("insert into orders values (1, default, 'a'), (1, 4, 'b') on conflict do nothing");
   expect(await ask("select string_agg(item, '' order by id) from orders")).toBe("teajamoilba");
+});
+
+test("a value is drawn again that is taken in another index than that of the conflict clause", async () => {
+  for (const source of [
+    "values ('a'), ('b')",
+    "select * from (values ('a'), ('b')) where exists (from orders)",
+  ]) {
+    await orders(KEYS["the end of a unique index"], "delete from orders where id = 1");
+    await ask("select setval('orders_id_seq', 1, false)");
+    await ask(`insert into orders (item) ${source} on conflict (item) do update set shop = 9`);
+    expect(await ask("from orders order by id"), source).toBe("1,2,jam; 1,3,oil; 1,4,a; 1,5,b");
+  }
 });
 
 test("explicit values raise the sequence, and setval lowers it for good", async () => {

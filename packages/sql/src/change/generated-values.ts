@@ -22,8 +22,8 @@ export class GeneratedValues {
   readonly #shape: TableShape;
   /** By the positions of their columns. A statement that runs again uses the same values. */
   readonly #ranges = new Map<number, Range>();
-  /** Set if the statement has explicit values too, which each new range has to avoid. */
-  #avoidExplicit: (() => Promise<void>) | undefined = undefined;
+  /** The rows of the statement with only their explicit values, if it has others too. */
+  #explicit: RecordBatch | undefined = undefined;
 
   constructor(table: BatchTable | undefined, shape: TableShape) {
     this.#table = table;
@@ -74,7 +74,11 @@ export class GeneratedValues {
     const draw = (some: number) => this.#table!.nextValues(this.#nameOf(column), some);
     const isExtended = old !== undefined && (await draw(count - old.count)) === old.first + old.count;
     this.#ranges.set(column, { first: isExtended ? old.first : await draw(count), count });
-    return isExtended;
+    const explicit = this.#explicit;
+    if (explicit === undefined || this.#inRange(column, explicit).length === 0) return isExtended;
+    await this.#drop(column, explicit);
+    await this.reserve(column, count);
+    return false;
   }
 
   /** Whether a value that was drawn could collide with another row's. */
@@ -96,40 +100,31 @@ export class GeneratedValues {
       });
       for (const batch of rows) await this.#drop(column, batch);
     }
-    if (this.#ranges.size === size) return false;
-    await this.#avoidExplicit?.();
-    return true;
+    return this.#ranges.size < size;
   }
 
   /**
-   * Draws values that differ from the explicit ones in other rows of the same INSERT. The engine would take
-   * such rows for duplicates, so a first run with later values shows them.
+   * Finds the explicit values of an INSERT that generates those of other rows. The engine would take a row
+   * with an equal one for a duplicate, so a first run without any generated value shows them.
    *
    * @param runs how often the statement runs
-   * @param run gives the new rows with the sequences at these values; undefined if the statement fails
    */
   async avoidExplicit(
     target: PlannedTarget,
     runs: number,
-    run: (starts: ReadonlyMap<number, number>) => Promise<RecordBatch | undefined>,
+    run: (probe: PlannedTarget) => Promise<RecordBatch | undefined>,
   ): Promise<void> {
-    const { columns } = this.#shape;
-    if (!columns.some(({ rule }) => rule?.kind === "sequence")) return;
-    const mixed = [...mixedDefaults(tokensOf(target.text))].flatMap(([position, count]) => {
-      const name = target.listed?.[position];
-      const column = name === undefined ? position : positionsOf(columns, [name])[0]!;
-      return columns[column]?.rule?.kind === "sequence" && this.#isUnique(column) ? [{ column, count }] : [];
-    });
+    const { columns, schemaOfRows } = this.#shape;
+    const isDrawn = (column: number) => columns[column]?.rule?.kind === "sequence" && this.#isUnique(column);
+    if (!columns.some((_, column) => isDrawn(column))) return;
+    const columnAt = (position: number) =>
+      target.listed === undefined ? position : positionsOf(columns, [target.listed[position]!])[0]!;
+    const mixed = [...mixedDefaults(tokensOf(target.text))].filter(([at]) => isDrawn(columnAt(at)));
     if (mixed.length === 0) return;
-    this.#avoidExplicit = async () => {
-      for (const { column, count } of mixed) await this.reserve(column, count * runs);
-      const starts = new Map(await this.starts(target));
-      for (const { column, count } of mixed) starts.set(column, starts.get(column)! + count * runs);
-      const rows = await run(starts);
-      for (const { column } of mixed)
-        if (rows !== undefined && this.#inRange(column, rows).length > 0) await this.#drop(column, rows);
-    };
-    await this.#avoidExplicit();
+    const rows = await run(withNullsForSequences(target));
+    const fields = visibleFields(schemaOfRows).map((field) => field.clone({ nullable: true }));
+    this.#explicit = rows && fittedFrom(rows, 0, new Schema(fields));
+    for (const [position, count] of mixed) await this.reserve(columnAt(position), count * runs);
   }
 
   #isUnique(column: number): boolean {
@@ -157,6 +152,19 @@ export class GeneratedValues {
   #nameOf(column: number): string {
     return this.#shape.schemaOfRows.fields[column]!.name;
   }
+}
+
+/** The statement on a table that allows null everywhere, also in its key, and has no sequences. */
+function withNullsForSequences(target: PlannedTarget): PlannedTarget {
+  const { table } = target;
+  const columns = table.columns.map((column) => ({
+    ...column,
+    isNullable: true,
+    ...(column.rule?.kind === "sequence" && { rule: { ...column.rule, expression: "NULL" } }),
+  }));
+  // Only a primary key has no name.
+  const constraints = table.constraints.map((each) => ({ ...each, name: each.name || "key" }));
+  return { ...target, table: { ...table, columns, constraints } };
 }
 
 /** The first columns of a result as new rows of a table, with a hidden key if it has one. */

@@ -114,11 +114,12 @@ async function attempt(
     const writer = new TableWriter(snapshot, table.ref.key!, shape);
     if (target.kind === "upsert" && hasHiddenKey(shape.schemaOfRows)) throw needsKey("INSERT OR REPLACE");
     const readIfNeeded = () => (table.isRead ? readAll() : undefined);
-    await generated.avoidExplicit(target, parameters?.numRows ?? 1, async (starts) =>
-      runOn(context, plan, target, await readIfNeeded(), parameters, starts).then(
-        (result) => newRows(withoutFirst(result, starts.size), shape.schemaOfRows),
-        // The real run reports the error, or has the stored rows that avoid it.
-        (error: unknown) => (isKhonsuError(error, "KHONSU_SQL_INVALID") ? undefined : Promise.reject(error)),
+    await generated.avoidExplicit(target, parameters?.numRows ?? 1, async (probe) =>
+      runOn(context, plan, probe, await readIfNeeded(), parameters, new Map()).catch((error: unknown) =>
+        // The real run reports it.
+        isKhonsuError(error, "KHONSU_SQL_INVALID") || isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")
+          ? undefined
+          : Promise.reject(error),
       ),
     );
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);

@@ -5,11 +5,11 @@ import { isSymbol, isWord, type Token } from "./tokens.ts";
 
 /**
  * @param tokens those of the statement without RETURNING
- * @returns by the position in a row, the number of rows that have DEFAULT there
+ * @returns by their positions in a row, the number of rows that have DEFAULT there
  */
 export function mixedDefaults(tokens: readonly Token[]): ReadonlyMap<number, number> {
+  if (!tokens.some((token) => isWord(token, "default"))) return new Map();
   const counts = new Map<number, number>();
-  if (!tokens.some((token) => isWord(token, "default"))) return counts;
   const insert = withoutEnd(tokens.slice(0, conflictClause(tokens).index));
   const top = outermost(insert);
   const values = top.find((token, i) => isWord(token, "values") && isSymbol(top[i + 1], "("));
