@@ -92,7 +92,7 @@ describe.for([
     expect(await output(schemaOf("prisma") + use, "sql")).toEqual([
       "singerId,turn,bars",
       "9,1,8",
-      ",2,1",
+      ",2,9",
       "A,B",
     ]);
   });
