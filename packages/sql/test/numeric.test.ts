@@ -30,6 +30,9 @@ const STORING = [
   "update t set n = # where id = 1",
   "update t set other = 'x', n = n * # * 0.01",
   "update t set n = coalesce(#, n)",
+  "update t set n = if(id = 1, #, n)",
+  "update t set n = coalesce(case when id = 1 then # else n end, n)",
+  "update t set n = (case when id = 1 then greatest(#, -n) end)",
   "update t set n = case when id = 1 then '#' else n end",
   "update t set (other, n) = ('x', #)",
   "update t set n = (select max(#) from t)",
@@ -63,6 +66,17 @@ test("text is checked before the engine casts it to the type of another value", 
 test("a floating-point number gets no digits that its text lacks", async () => {
   await ask("update t set n = 0.1::real");
   expect(await ask("select n::text from t")).toBe("0.1000000000");
+});
+
+test("a floating-point number counts with 15 digits, as in PostgreSQL", async () => {
+  await ask("update t set n = n * ?::float8", [1.1]);
+  await ask("insert into t (id, n) values (2, 1e-1 + 2e-1), (3, (0.1::float8 + 0.7)::numeric)");
+  await run("insert into t (id, n) values (4, ?)", rows("v: float64", { v: 19.99 * 3 + 0.1 }));
+  expect(await ask("select n::text from t order by id")).toBe(
+    "110.0000000000; 0.3000000000; 0.8000000000; 60.0700000000",
+  );
+  await expect(ask("update t set n = 1.00000000000001::float8")).rejects.toMatchObject(TOO_FINE);
+  await expect(ask("update t set n = n + 0.000000000000000001")).rejects.toMatchObject(TOO_FINE);
 });
 
 test("all digits of a large number are kept", async () => {

@@ -14,7 +14,7 @@ import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
 import { allFit, digitsOf, scaleCheck, scaleIn, tooManyDecimals, typeFits } from "../values/exact-numeric.ts";
 
-const CHOICES = ["coalesce", "ifnull", "greatest", "least"];
+const CHOICES = ["coalesce", "if", "ifnull", "greatest", "least"];
 
 type Checked = Pick<Column, "name" | "type" | "isExact">;
 
@@ -60,7 +60,7 @@ export function exactExpression(column: Checked, expression: string): string {
 
 function valueEdits(column: Checked | undefined, value: readonly Token[]): readonly Edit[] {
   if (!column?.isExact || (value.length === 1 && isWord(value[0], "default", "null"))) return [];
-  for (const each of alternativesIn(value)) checkLiteral(column, literalIn(each) ?? "");
+  checkAlternatives(column, value);
   const literal = literalIn(value);
   if (literal === undefined || digitsOf(literal) === undefined)
     return around(value, ...checkOf(column, value));
@@ -80,12 +80,21 @@ function checkOf(column: Checked, value: readonly Token[]): readonly [string, st
     scale: scaleIn(column.type)!,
     owner: ownerOf(column),
     isNested: !/^DECIMAL.*\)$/.test(column.type),
-    roundsFloats: divides(value) ? "large" : "none",
+    roundsFloats: divides(value) ? "large" : "noise",
   });
 }
 
 /** The engine casts the alternatives of a choice to one type, which may round a literal before the check. */
+function checkAlternatives(column: Checked, value: readonly Token[]): void {
+  for (const each of alternativesIn(value)) {
+    checkLiteral(column, literalIn(each) ?? "");
+    checkAlternatives(column, each);
+  }
+}
+
 function alternativesIn(value: readonly Token[]): readonly (readonly Token[])[] {
+  const inner = inParentheses(value);
+  if (inner !== undefined) return [inner];
   const top = outermost(value);
   const list = isWord(value[0], ...CHOICES) ? inParentheses(value.slice(1)) : undefined;
   if (list !== undefined) return itemsOf(list);

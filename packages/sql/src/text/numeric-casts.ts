@@ -77,7 +77,7 @@ export function numericCasts(tokens: readonly Token[], isStored: boolean): reado
       scale: NUMERIC_SCALE,
       owner: mayFail ? "NUMERIC" : undefined,
       isNested: type.length > 1,
-      roundsFloats: !isStored ? "all" : divides(operand) ? "large" : "none",
+      roundsFloats: !isStored ? "all" : divides(operand) ? "large" : "noise",
     });
     // The engine has to infer a type for a parameter, and text keeps all digits.
     const isParameter = operand.length === 1 && operand[0]!.kind === "parameter" && type.length === 1;

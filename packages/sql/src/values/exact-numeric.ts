@@ -62,9 +62,15 @@ export interface ScaleCheck {
   readonly owner: string | undefined;
   /** Whether the numbers are in a list or a struct. The engine takes longer to bind that check. */
   readonly isNested: boolean;
-  /** Which floating-point numbers pass although they are rounded. "large" ones do not become 0. */
-  readonly roundsFloats: "all" | "large" | "none";
+  /**
+   * Which floating-point numbers pass although they are rounded. "large" ones do not become 0, and with
+   * "noise" they keep all significant digits.
+   */
+  readonly roundsFloats: "all" | "large" | "noise";
 }
+
+/** PostgreSQL takes this many digits from a floating-point number, so that 0.1 + 0.2 is stored as 0.3. */
+const FLOAT_DIGITS = 15;
 
 /** The end of the error for a number that does not fit. */
 export function tooManyDecimals(scale: number, owner: string): string {
@@ -85,8 +91,14 @@ export function scaleCheck({ scale, owner, isNested, roundsFloats }: ScaleCheck)
   const items = String.raw`regexp_extract_all(${text}, '[\d._]+([eE][-+]?\d+)?')`;
   const hasMisfit = isNested ? `len(list_filter(${items}, lambda ${item}: ${isTooFine})) > 0` : isTooFine;
   const isFloat = `typeof(${value}) IN ('DOUBLE', 'FLOAT')`;
-  const isLarge = `coalesce(abs(TRY_CAST(${text} AS DOUBLE)) >= 1e-${scale}, false)`;
-  const passes = { all: isFloat, large: `${isFloat} AND ${isLarge}`, none: "false" }[roundsFloats];
+  const float = `TRY_CAST(${text} AS DOUBLE)`;
+  const significant = (of: string) => `printf('%.${FLOAT_DIGITS}g', ${of})`;
+  const mayRound = {
+    all: "true",
+    large: `abs(${float}) >= 1e-${scale}`,
+    noise: `${significant(float)} = ${significant(`round(${float}, ${scale})`)}`,
+  }[roundsFloats];
+  const passes = `${isFloat} AND coalesce(${mayRound}, false)`;
   const message = `left(${text}, 60) || ${quotedText(tooManyDecimals(scale, owner ?? "NUMERIC"))}`;
   // The cast of the message fails. `error` would make the expression volatile, which not all clauses allow.
   const [refusal, result] = isNested ? [owner ? `error(${message})` : "NULL", value] : [message, text];
