@@ -6,7 +6,7 @@ import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, type TableOptions, type TransactionContext } from "@khonsu/core";
 import { partitionNameOf, SQL_DEFAULT, transferOf } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
-import { type DataType, Field, Float64, Int32, Schema, Utf8 } from "apache-arrow";
+import { type DataType, Field, Float64, Int32, List, Schema, Utf8 } from "apache-arrow";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/cluster-client.ts";
 import { clientOf } from "../../src/client/embedded-store.ts";
@@ -160,6 +160,13 @@ describe.each([
     [
       "a column with a default of SQL",
       [addColumn(new Field("tax", new Int32(), true, sqlDefault)), updateAll(() => ({ tax: 7 }))],
+    ],
+    [
+      "a list with a default of SQL",
+      [
+        addColumn(new Field("taxes", new List(field("item")), true, new Map([[SQL_DEFAULT, "[7, 19]"]]))),
+        updateAll(() => ({ taxes: [7, 19] })),
+      ],
     ],
     ["an added default", [define({ defaults: { cents: { kind: "constant", value: 7 } } })]],
     ["an added check", [define({ checks: { paid: ["cents", ">=", 0] } })]],

@@ -1,14 +1,7 @@
 /** Gives the rows of a key the form and the layout of the restored table (BK-7). */
-import { type ColumnDefault, Khonsu } from "@khonsu/core";
+import { Khonsu } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import {
-  batchOfColumns,
-  emptyBatchOf,
-  loadRows,
-  NO_RULES,
-  rulesIfAny,
-  SQL_DEFAULT,
-} from "@khonsu/core/tables";
+import { batchOfColumns, emptyBatchOf, loadRows, NO_RULES, rulesIfAny } from "@khonsu/core/tables";
 import type { TablePlan, UsedKey } from "./table-plan.ts";
 
 /**
@@ -45,14 +38,11 @@ export async function convertRows(
   return new Map(numbers.map((number) => [layout.keys[number]!, parts.get(number) ?? emptyBatchOf(schema)]));
 }
 
-/** With the defaults that stored rows get with a new column: those of required columns, and those of SQL. */
+/** Of the rules, only the default of a required column fills stored rows. Those of SQL are in the schema. */
 function definitionOf({ definition, layout, schema }: TablePlan) {
   const { checks, defaults } = definition.rules ?? NO_RULES;
-  const applied = schema.fields.flatMap(({ metadata, name: column, nullable }): ColumnDefault[] => {
-    const own = defaults.find((each) => each.column === column);
-    if (own !== undefined) return nullable || own.kind === "sequence" ? [] : [own];
-    return metadata.has(SQL_DEFAULT) ? [{ column, kind: "constant", value: metadata.get(SQL_DEFAULT)! }] : [];
-  });
+  const required = schema.fields.filter(({ nullable }) => !nullable).map(({ name }) => name);
+  const applied = defaults.filter(({ column, kind }) => kind !== "sequence" && required.includes(column));
   const rules = rulesIfAny({ ...NO_RULES, checks, defaults: applied });
   return { ...definition, rules, partitioning: { by: layout.partitioning.by, count: 1 } };
 }
