@@ -44,6 +44,17 @@ const define = (options: Partial<TableOptions>) => (tx: TransactionContext) =>
   tx.defineTable("tills", { key: TILLS.key, ...options });
 const addColumn = (added: Field, options: Partial<TableOptions> = {}) =>
   define({ schema: new Schema([added]), ...options });
+/** As in SQL, where a new column may have the former name of another. */
+const renameAndAdd = (added: Field, to: string) => async (tx: TransactionContext) => {
+  const { rows } = await tx.table("tills").page({ limit: 1000 });
+  const fields = TILLS.schema!.fields.map((each) =>
+    each.name === added.name ? each.clone({ name: to }) : each,
+  );
+  await tx.delete("tills");
+  await tx.defineTable("tills", { ...TILLS, schema: new Schema([...fields, added]) });
+  for (const { [added.name]: value, ...row } of rows as Row[])
+    await tx.table("tills").insert({ ...row, [to]: value });
+};
 const updateAll = (changes: (shop: number) => Row) => (tx: TransactionContext) =>
   Promise.all(SHOPS.map((shop) => tx.table("tills").update([shop, shop % 3], changes(shop))));
 
@@ -180,6 +191,11 @@ describe.each([
       [alter({ drop: ["cents"] }), addColumn(field("tax", new Int32(), true))],
     ],
     ["a renamed column", [alter({ rename: { cents: "price" } })]],
+    [
+      "a new column with the name of a renamed one",
+      [renameAndAdd(field("cents", new Int32(), true), "price")],
+    ],
+    ["such a column of another type", [renameAndAdd(field("cents", new Utf8(), true), "price")]],
     ["a renamed key", [alter({ rename: { shop: "branch", till: "desk" } })]],
     ["a renamed required column at the end", [alter({ drop: ["note"], rename: { cents: "price" } })]],
     [
@@ -310,6 +326,11 @@ describe.each([
     [
       "a column that may be renamed or new",
       [alter({ rename: { note: "remark" } })],
+      /"note" was dropped, or renamed/,
+    ],
+    [
+      "a last column whose name may be used again",
+      [renameAndAdd(field("note", new Utf8(), true), "remark")],
       /"note" was dropped, or renamed/,
     ],
     ["another type", [recreate({ schema: withFloats })], /"cents" has the types/],

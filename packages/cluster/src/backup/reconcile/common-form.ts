@@ -66,7 +66,7 @@ function refuseConflicts(form: TableForm, common: DeclaredForm, nameOf: (name: s
   if (JSON.stringify(own.map(nameOf)) !== JSON.stringify(key))
     throw new Irreconcilable(`the primary key is (${key.join(", ")}) only in some partitions`);
   for (const { name, type } of form.schema.fields) {
-    const other = common.schema.fields.find((field) => field.name === name)?.type;
+    const other = common.schema.fields.find((field) => field.name === nameOf(name))?.type;
     if (other !== undefined && !haveSameValues(type, other))
       throw new Irreconcilable(`the column ${JSON.stringify(name)} has the types ${type} and ${other}`);
   }

@@ -42,7 +42,38 @@ export function renamedColumns(earlier: TableForm, later: DeclaredForm): Map<str
       next === undefined ? to.findLastIndex((field) => needsValues(field, later)) + 1 : to.length;
     for (const [a, b] of pairs(from, to, certain)) renamed.set(a.name, b.name);
   }
+  for (const to of later.schema.fields.filter(isNew)) {
+    const from = namesakeBefore(to, earlier.schema.fields, later.schema.fields, laterName);
+    if (from !== undefined) renamed.set(from.name, to.name);
+  }
   return renamed;
+}
+
+/**
+ * The earlier column in the place of `to`, if a column that was added later has its name. SQL allows that,
+ * and the name is then no longer retired.
+ *
+ * @throws Irreconcilable if both columns are at the end, where both may be new
+ */
+function namesakeBefore(
+  to: Field,
+  earlier: readonly Field[],
+  later: readonly Field[],
+  laterName: (name: string) => string,
+): Field | undefined {
+  const following = later.slice(later.indexOf(to) + 1).map(({ name }) => name);
+  const [from, ...others] = earlier.filter(({ name }) => following.includes(laterName(name)));
+  if (from === undefined || laterName(from.name) !== from.name || !haveSameValues(from.type, to.type))
+    return undefined;
+  const between = following.slice(0, following.indexOf(from.name));
+  if (others.some(({ name }) => between.includes(laterName(name)))) return from;
+  if (others.length === 0) throw droppedOrRenamed(from, to);
+  return undefined;
+}
+
+function droppedOrRenamed(from: Field, to: Field): Irreconcilable {
+  const [a, b] = [from, to].map(({ name }) => JSON.stringify(name));
+  return new Irreconcilable(`nothing shows whether the column ${a} was dropped, or renamed to ${b}`);
 }
 
 /** Whether rows that lack the column cannot get it. */
@@ -86,7 +117,6 @@ function pairs(from: readonly Field[], to: readonly Field[], certain: number): [
     if (targets.length === 0) return [];
     if (to.slice(0, certain).filter(isAlike).length === sources.length)
       return [[field, targets[sources.indexOf(field)]!] as [Field, Field]];
-    const [a, b] = [field, targets[0]!].map(({ name }) => JSON.stringify(name));
-    throw new Irreconcilable(`nothing shows whether the column ${a} was dropped, or renamed to ${b}`);
+    throw droppedOrRenamed(field, targets[0]!);
   });
 }
