@@ -93,6 +93,14 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     return open;
   }
 
+  /** The committed table, if the transaction has added batches to it and kept its definition. */
+  static belowSteps(state: TransactionState, name: string, keyColumn: string): OpenTable | undefined {
+    const entry = state.entry(name);
+    if (entry?.operation.kind !== "merge" || entry.ownsDefinition === true) return undefined;
+    const open = new OpenTable(state, keyColumn, state.visible(name), undefined, state.snapshot);
+    return isTableBy(open.below, keyColumn) ? open : undefined;
+  }
+
   /** Finds the table if the transaction has written the key, or its value is no such table. */
   private includeOwnWrites(name: string, schema: Schema): void {
     const { below: value, keyColumn } = this;

@@ -62,6 +62,7 @@ export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean
     yield* wait(store.add(table.name, withUnknownColumns(rows, given), byKey, replaces));
   }
   store.sequences.noteRows(table, batch, oldOf);
+  if (replaces) store.sequences.noteOverwrite(table);
   if (olds === undefined || !table.mayLoseValues) return;
   const read = table.readerOf(rows);
   const moves = olds.flatMap((old, row) => (old ? [{ old, now: withMissingCells(read(row), old) }] : []));
@@ -111,6 +112,7 @@ export function* putBatch(
   const stored = table.rules.referrers.length === 0 ? [] : yield* guardedRows(store, table.name);
   yield* wait(store.put(table.name, rows, optionsFor(table, options)));
   store.sequences.noteRows(table, batch);
+  for (const filler of table.sequences) store.sequences.noteAllKnown(filler);
   store.sequences.noteRemoval(table);
   if (stored.length === 0) return;
   store.heap?.checkHeap(
@@ -163,6 +165,7 @@ export function* replaceBatch(
     obligations.add(obligation);
   store.sequences.noteRows(table, after, oldOf);
   if (changes.deleted.length > 0) store.sequences.noteRemoval(table);
+  if (before.numRows > 0) store.sequences.noteOverwrite(table);
   const moves: RowMove[] = [];
   for (let row = 0; row < before.numRows && table.rules.referrers.length > 0; row++) {
     const old = readOld(row);

@@ -48,7 +48,8 @@ export function* drawFree(
   count: number,
   rows?: NewRows,
 ): Flow<number> {
-  const runs = runsOf(store, table, filler, rows);
+  // A test for each batch of a load would index all earlier batches again.
+  const runs = store.sequences.areAllKnown(filler) ? [] : runsOf(store, table, filler, rows);
   // As an insert does, a few rows run again if another commit takes a value first. A load is not repeated.
   const isGuarded = rows !== undefined && count <= ROW_WRITES_MAX && runs.length < RANGES_MAX;
   for (;;) {

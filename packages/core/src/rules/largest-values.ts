@@ -23,11 +23,13 @@ export function raises({ start, last }: Sequence, cell: Cells[number]): cell is 
  * Undefined if the rows have no such value, or lack the column.
  *
  * @param oldOf the row that one replaces. A value that stays as it is does not count.
+ * @param onValue receives each value that counts
  */
 export function largestIn(
   { data, numRows, schema }: RecordBatch,
   { column: name, position, sequence }: SequenceFiller,
   oldOf?: (row: number) => Cells | undefined,
+  onValue?: (value: number) => void,
 ): number | undefined {
   const column = data.children[schema.names.indexOf(name)];
   if (column === undefined) return undefined;
@@ -35,12 +37,9 @@ export function largestIn(
   let largest: number | undefined;
   for (let row = 0; row < numRows; row++) {
     const cell = read(column, row);
-    if (
-      raises(sequence, cell) &&
-      (largest === undefined || cell > largest) &&
-      cell !== oldOf?.(row)?.[position]
-    )
-      largest = cell;
+    if (!raises(sequence, cell) || cell === oldOf?.(row)?.[position]) continue;
+    onValue?.(cell);
+    if (largest === undefined || cell > largest) largest = cell;
   }
   return largest;
 }

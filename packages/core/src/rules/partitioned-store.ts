@@ -81,6 +81,10 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     return this.stored.hasReplaced(name);
   }
 
+  dependsOn(name: string): boolean {
+    return this.stored.dependsOn(name);
+  }
+
   sizeToConvert(name: string): ReturnType<NonNullable<RuleStore["sizeToConvert"]>> {
     return this.stored.sizeToConvert?.(name);
   }

@@ -159,6 +159,7 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
   const hasKey = table.primary.positions.every((position) => cells[position] !== undefined);
   // A complete row depends on the stored one only if it may take a value that another table refers to.
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
+  if (hasKey && isBlind) store.sequences.noteOverwrite(table);
   const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
   const old = key === undefined ? undefined : yield* wait(storedRow(store, table, key));
   if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));

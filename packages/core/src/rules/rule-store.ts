@@ -30,10 +30,16 @@ export interface SequenceUse {
   noteChange(table: RuledTable, now: Cells, old: Cells): void;
   /** @param oldOf as `old` of `noteChange` */
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void;
+  /** Call it once the table has only rows of the transaction, and their values were noted or drawn. */
+  noteAllKnown(filler: SequenceFiller): void;
+  /** If so, no value that is drawn can be taken. */
+  areAllKnown(filler: SequenceFiller): boolean;
   /** Call it if the transaction may take values out of the table. */
   noteRemoval(table: RuledTable): void;
+  /** Call it if the transaction may change stored rows and keeps their keys. */
+  noteOverwrite(table: RuledTable): void;
   /** Call it before the commit, while the committed tables still have the rows that it removes. */
-  raiseMarks(): MaybePromise<void>;
+  raiseMarks(store: RuleStore): MaybePromise<void>;
 }
 
 /** @internal */
@@ -69,13 +75,15 @@ export interface RuleStore {
    */
   hasParent(table: RuledTable, index: number, cells: Cells): MaybePromise<boolean>;
   /**
-   * Whether a row is in the range. That is no read of the transaction, and a client sees only committed rows.
+   * Whether a row is in the range. That is no read of the transaction, and its own new rows may not count.
    *
    * @param isGuarded whether the commit fails if another one has changed the range since now
    */
   hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean>;
   /** Whether the transaction has written all rows of the key, so that it reads them without a conflict. */
   hasReplaced(name: string): boolean;
+  /** Whether the transaction is certain to conflict with another commit of the key, having used all of it. */
+  dependsOn(name: string): boolean;
   /** Runs a step on the rows. It may run again if a read was missing, so it does all its reads first. */
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T>;
   /** All rows, in at least one batch. The table must exist. */

@@ -1,6 +1,6 @@
 /** The parts of the rules that are the same in every store. The transaction suite has the others. */
 import { Bool, type DataType, DateDay, Float32, Int8, Int32, Int64, Uint64, Utf8 } from "apache-arrow";
-import { describe, expect, expectTypeOf, test } from "vitest";
+import { describe, expect, expectTypeOf, test, vi } from "vitest";
 import {
   type Column,
   date,
@@ -13,6 +13,7 @@ import {
   type TableOptions,
   withDefault,
 } from "../index.ts";
+import { OpenTable } from "../row-api/open-table.ts";
 import { transferOf } from "../row-api/table-transfer.ts";
 import { decodeDefinition, encodeDefinition } from "../table/definition.ts";
 
@@ -151,3 +152,22 @@ test("TB-19: only a table with rules has format 2, and it returns to format 1 wi
     `"{"format":1,"key":["id"],"indexes":[],"retiredColumns":[],"retiredIndexes":["up","named"]}"`,
   );
 });
+
+test.for(["stored", "created", "replaced"])(
+  "TB-20: a load with generated keys does not index its earlier batches again, in a %s table",
+  async (kind) => {
+    await using db = await Khonsu.open();
+    const Order = rowType({ shop: new Int32(), id: serial() }, { key: ["shop", "id"] });
+    const Shop = rowType({ shop: new Int32() }, { key: "shop" });
+    const batch = Shop.toBatch(Array.from({ length: 5000 }, (_, at) => ({ shop: at % 2 })));
+    if (kind !== "created") await db.transact((tx) => tx.defineTable("orders", Order));
+    await db.transact((tx) => {
+      if (kind === "created") tx.defineTable("orders", Order);
+      tx[kind === "replaced" ? "write" : "append"]("orders", batch);
+      using opening = vi.spyOn(OpenTable, "of");
+      for (let i = 0; i < 3; i++) tx.append("orders", batch);
+      expect(opening.mock.calls.filter(([, name]) => name === "orders").length).toBe(0);
+    });
+    expect(await db.transact((tx) => tx.table("orders", Order).count())).toBe(20_000);
+  },
+);

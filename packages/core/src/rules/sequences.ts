@@ -52,10 +52,10 @@ export class Sequences {
 }
 
 export class Counter {
+  readonly id: string;
   last: number;
   /** Whether this process knows that the sequence was raised above the stored rows (TB-29). */
   isRaised = false;
-  readonly #id: string;
   readonly #reservesAhead: boolean;
   /** The values that are left, in ascending order. */
   #blocks: Block[] = [];
@@ -69,7 +69,7 @@ export class Counter {
 
   constructor({ id, last, start }: Sequence, reservesAhead: boolean) {
     this.last = last;
-    this.#id = id;
+    this.id = id;
     this.#reservesAhead = reservesAhead;
     this.#least = start;
     this.#mark = start;
@@ -131,10 +131,10 @@ export class Counter {
     commit: OwnCommit,
     aboveStored: (tx: TransactionContext) => MaybePromise<number | undefined>,
   ): Flow<void> {
-    if (!(yield* wait(commit((tx) => wasRaised(tx, this.#id))))) {
+    if (!(yield* wait(commit((tx) => wasRaised(tx, this.id))))) {
       const least = yield* wait(commit(aboveStored));
       if (least === undefined) return;
-      yield* wait(commit((tx) => recordRaise(tx, this.#id, least)));
+      yield* wait(commit((tx) => recordRaise(tx, this.id, least)));
       this.skipTo(least);
     }
     this.isRaised = true;
@@ -167,7 +167,7 @@ export class Counter {
       count === 0 && !hasSkipped
         ? 0
         : Math.max(count, Math.min(wanted, Math.floor((this.last - next) * SHARE_MAX)));
-    const reserving = commit((tx) => advanceMark(tx, this.#id, this.#least, sizeAt));
+    const reserving = commit((tx) => advanceMark(tx, this.id, this.#least, sizeAt));
     return this.#asOnlyCommit(
       andThen(reserving, ({ next, end, hasSkipped }) => {
         this.#mark = Math.max(this.#mark, end);

@@ -191,8 +191,9 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
 
   prepareCommit(): MaybePromise<void> {
     const verifying = this.verify(false);
-    const { sequences } = this.store;
-    return verifying === undefined ? sequences.raiseMarks() : verifying.then(() => sequences.raiseMarks());
+    const { store } = this;
+    if (verifying === undefined) return store.sequences.raiseMarks(store);
+    return verifying.then(() => store.sequences.raiseMarks(store));
   }
 
   verifyRestored(name: string): MaybePromise<void> {

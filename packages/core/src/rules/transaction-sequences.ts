@@ -1,16 +1,18 @@
 /**
  * The sequences as one transaction uses them. An explicit value counts at once in this process, and the
  * stored mark passes it before the transaction commits (TB-28). That is one commit at most, however many
- * values the transaction writes, and never a part of the transaction, so writers do not conflict over it.
+ * values the transaction writes, and no part of the transaction, so writers do not conflict over it.
  */
 import type { RecordBatch } from "apache-arrow";
 import type { Cells } from "../engine/cells/cell.ts";
 import { ruledTransactionOf } from "../row-api/rule-keeper.ts";
+import { SEQUENCES } from "../system-tables.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { type Flow, run, wait } from "./flow.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
 import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
+import { raiseMarksIn } from "./sequence-marks.ts";
 import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
 
 /** @internal */
@@ -23,6 +25,8 @@ export class TransactionSequences implements SequenceUse {
   #removed: Map<SequenceFiller, string> | undefined = undefined;
   /** Sequences that only this transaction has, and that it has raised above its rows. */
   #ownRaised: Set<Counter> | undefined = undefined;
+  /** The ids of the sequences for which `noteAllKnown` was called. */
+  #allKnown: Set<string> | undefined = undefined;
 
   constructor(sequences: Sequences, commit: OwnCommit) {
     this.#sequences = sequences;
@@ -56,7 +60,20 @@ export class TransactionSequences implements SequenceUse {
   }
 
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void {
-    for (const filler of table.sequences) this.note(filler, largestIn(rows, filler, oldOf));
+    for (const filler of table.sequences) {
+      const counter = this.#sequences.counterOf(filler.sequence);
+      // A smaller value may be in a block of this process, while the largest is in that of another.
+      const largest = largestIn(rows, filler, oldOf, (value) => counter.note(value));
+      this.note(filler, largest);
+    }
+  }
+
+  noteAllKnown({ sequence }: SequenceFiller): void {
+    this.#allKnown = (this.#allKnown ?? new Set()).add(sequence.id);
+  }
+
+  areAllKnown({ sequence }: SequenceFiller): boolean {
+    return this.#allKnown?.has(sequence.id) === true;
   }
 
   noteRemoval(table: RuledTable): void {
@@ -67,13 +84,23 @@ export class TransactionSequences implements SequenceUse {
     }
   }
 
-  raiseMarks(): MaybePromise<void> {
-    return (this.#explicit ?? this.#removed) === undefined ? undefined : run(this.#raiseMarks());
+  noteOverwrite(table: RuledTable): void {
+    for (const filler of table.sequences) if (!table.isInKey(filler)) this.noteRemoval(table);
   }
 
-  *#raiseMarks(): Flow<void> {
+  raiseMarks(store: RuleStore): MaybePromise<void> {
+    return (this.#explicit ?? this.#removed) === undefined ? undefined : run(this.#raiseMarks(store));
+  }
+
+  *#raiseMarks(store: RuleStore): Flow<void> {
     for (const [filler, table] of this.#removed ?? []) yield* wait(this.#raiseOnce(table, filler));
-    for (const [counter, value] of this.#explicit ?? []) yield* wait(counter.raiseAbove(value, this.#commit));
+    if (this.#explicit === undefined) return;
+    // One that drops all tables and creates them again would lose to its own reservation in each attempt.
+    if (store.dependsOn(SEQUENCES)) {
+      const least = Array.from(this.#explicit, ([{ id }, value]) => ({ id, next: value + 1 }));
+      return yield* raiseMarksIn(store, least);
+    }
+    for (const [counter, value] of this.#explicit) yield* wait(counter.raiseAbove(value, this.#commit));
   }
 
   *#raiseAndDraw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): Flow<number> {

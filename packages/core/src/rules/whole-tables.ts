@@ -30,6 +30,7 @@ export function* truncateTables(store: RuleStore, names: readonly string[]): Flo
   for (const name of names) {
     const table = yield* tableIn(store, name);
     yield* refuseReferred(store, table, "truncate", names);
+    if (table !== undefined) store.sequences.noteRemoval(table);
     if (table?.isStrict) yield* wait(store.guardRange(name, ALL_ROWS));
     const schema = (yield* wait(store.metadata(name)))?.schema;
     const none = schema && emptyBatchOf(declaredSchema(schema));
@@ -191,7 +192,7 @@ export function* raiseRestored(store: RuleStore, name: string): Flow<void> {
   const table = yield* tableIn(store, name);
   for (const filler of table?.sequences ?? [])
     store.sequences.note(filler, yield* largestStored(store, table!, filler));
-  yield* wait(store.sequences.raiseMarks());
+  yield* wait(store.sequences.raiseMarks(store));
 }
 
 /** @param to an absent key */

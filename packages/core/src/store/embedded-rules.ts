@@ -124,13 +124,24 @@ export class EmbeddedRuleStore implements StoredTables {
   }
 
   hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): boolean {
-    if (selectRows(this.#open(table), index, query, null).length > 0) return true;
+    const hasRow = (open: OpenTable) => selectRows(open, index, query, null).length > 0;
+    // To open the table after each batch of a load would copy all earlier ones.
+    const committed = OpenTable.belowSteps(this.#state, table.name, table.keyColumn);
+    const isFree =
+      committed !== undefined &&
+      haveSameText(committed.table.definition, table.definition) &&
+      !hasRow(committed);
+    if (!isFree && hasRow(this.#open(table))) return true;
     if (isGuarded) this.guardRange(table.name, query);
     return false;
   }
 
   hasReplaced(name: string): boolean {
     return this.#state.entry(name)?.operation.kind === "put";
+  }
+
+  dependsOn(name: string): boolean {
+    return this.#state.entry(name) !== undefined;
   }
 
   use<T>(table: RuledTable, step: (open: TableAccess) => T): T {

@@ -141,18 +141,26 @@ export class ClusterRuleStore implements StoredTables {
   hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean> {
     const { name, keyColumn } = table;
     const write = this.#state.writes.get(name);
+    const lookUp = () => this.use(table, (open) => open.select(index, query, true).length > 0);
     // The committed table may have other indexes.
-    if (replacesValue(write?.intent) || write?.ownsDefinition === true)
-      return this.use(table, (open) => open.select(index, query, true).length > 0);
+    if (replacesValue(write?.intent) || write?.ownsDefinition === true) return lookUp();
     return andThen(this.#state.tables.range(name, keyColumn, query, false), (range) => {
-      if (range !== undefined && range.rows.length > 0) return true;
-      if (isGuarded) this.#guardOf(name).addRange(encodeQuery(query));
-      return false;
+      // The transaction may have deleted the row.
+      const isTaken = range !== undefined && range.rows.length > 0 && (write === undefined || lookUp());
+      return andThen(isTaken, (isFound) => {
+        if (!isFound && isGuarded) this.#guardOf(name).addRange(encodeQuery(query));
+        return isFound;
+      });
     });
   }
 
   hasReplaced(name: string): boolean {
     return this.#state.writes.get(name)?.intent.kind === "put";
+  }
+
+  dependsOn(name: string): boolean {
+    const { reads, writes } = this.#state;
+    return writes.get(name) !== undefined || reads.get(name) !== undefined;
   }
 
   use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {

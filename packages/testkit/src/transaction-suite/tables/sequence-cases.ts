@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { rowType, serial, type TransactionContext, withDefault } from "@khonsu/core";
 import { Int8, Int32 } from "@khonsu/core/apache-arrow";
-import { transferOf } from "@khonsu/core/tables";
+import { batchTableOf, SEQUENCES, transferOf } from "@khonsu/core/tables";
 import { interleave } from "../interleave.ts";
 import { type Cases, deleteAll, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
@@ -88,6 +88,17 @@ export const SEQUENCE_CASES: Cases = {
       ]);
     }),
 
+  "TB-20: the value of a row that the transaction has deleted is not taken": (stores) =>
+    eachWay(stores, async (type, write) => {
+      await run(stores, (tx) => tx.append("orders", loaded(1, 2, 3)));
+      await run(stores, (tx) => tx.alterTable("orders", { restartSequences: { id: 1 } }));
+      await run(stores, async (tx) => {
+        await tx.table("orders", type).deleteRange({});
+        await write(tx, type, { shop: 1, n: 40 });
+      });
+      assert.deepEqual(await valuesIn(stores, "orders", "id"), [1]);
+    }),
+
   "TB-28: an explicit value counts for the later writes of its transaction": (stores) =>
     eachWay(stores, async (type, write) => {
       await run(stores, async (tx) => {
@@ -98,6 +109,16 @@ export const SEQUENCE_CASES: Cases = {
       });
       assert.deepEqual(await valuesIn(stores, "orders", "id"), [1, 2, 3, 50, 51]);
     }),
+
+  "TB-28: a writer skips each value of a batch that is in its own block": async (stores) => {
+    await openOrders(stores);
+    for (let n = 1; n <= 4; n++) await run(stores, (tx) => ordersOf(tx).insert({ shop: 2, n }));
+    const other = await nextId(stores);
+    await run(stores, (tx) => tx.write("orders", loaded(5, other)));
+    await run(stores, (tx) => tx.write("orders", loaded()));
+    await run(stores, (tx) => ordersOf(tx).insert({ shop: 1, n: 0 }));
+    assert.ok(((await valuesIn(stores, "orders", "id"))[0] as number) > 5);
+  },
 
   "TB-28: a whole write and an update raise the sequence too": async (stores) => {
     await openOrders(stores);
@@ -159,6 +180,24 @@ export const SEQUENCE_CASES: Cases = {
     }
   },
 
+  "TB-28: a transaction that reads or deletes the marks raises them itself": async (stores) => {
+    const uses: ((tx: TransactionContext) => unknown)[] = [
+      (tx) => tx.read(SEQUENCES),
+      (tx) => tx.delete(SEQUENCES),
+    ];
+    for (const use of uses) {
+      await openOrders(stores);
+      await run(stores, (tx) => ordersOf(tx).insert({ shop: 1, id: 3, n: 1 }));
+      const reset = async (tx: TransactionContext) => {
+        await use(tx);
+        tx.delete("orders");
+        await ordersOf(tx).insert({ shop: 2, id: 70, n: 1 });
+      };
+      await run(stores, reset, { maxRetries: 0 });
+      assert.equal(await nextId(stores), 71);
+    }
+  },
+
   "TB-20: a generated key that a concurrent commit takes is drawn again, whatever the policy": async (
     stores,
   ) => {
@@ -204,6 +243,25 @@ export const SEQUENCE_CASES: Cases = {
       const largest = key.map((column) => rows[1000]![column as "id"]);
       await run(stores, (tx) => tx.table("orders").delete(key.length === 1 ? largest[0] : largest));
       assert.equal(await nextId(stores, type as unknown as Shape), 9001, shape);
+    }
+  },
+
+  "TB-29: a truncation and an upsert raise a sequence before they remove its largest value": async (
+    stores,
+  ) => {
+    const type = SHAPES["last in a unique index"] as unknown as Shape;
+    const row = { shop: 1, id: 2, n: 9 };
+    const removals: Record<string, (tx: TransactionContext) => unknown> = {
+      truncation: (tx) => batchTableOf(tx, "orders")!.truncate([]),
+      row: (tx) => tx.table("orders", type).upsert(row),
+      batch: (tx) => tx.upsert("orders", batchOf(row)),
+    };
+    for (const [name, remove] of Object.entries(removals)) {
+      await stores.settle(deleteAll(stores.first));
+      await run(stores, (tx) => tx.write("orders", loaded(9)));
+      await run(stores, (tx) => tx.defineTable("orders", type));
+      await run(stores, remove);
+      assert.equal(await nextId(stores, type), 10, name);
     }
   },
 
