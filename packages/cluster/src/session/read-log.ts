@@ -181,7 +181,7 @@ export class ReadLog {
  * Sequences are no part of a transaction (TB-20). One that has listed all tables would otherwise conflict
  * with its own reservation, and do so in each attempt if it creates the sequence.
  */
-function withoutMarks(range: KeyRange): KeyRange[] {
+export function withoutMarks(range: KeyRange): KeyRange[] {
   if (!contains(range, SEQUENCES)) return [range];
   const below = { low: range.low, high: SEQUENCES, isHighIncluded: false };
   const above = { ...range, low: `${SEQUENCES}\u0000` };

@@ -1,4 +1,6 @@
 /** Tests what a client claims, and for how long (TX-56). */
+import { contains } from "@khonsu/core/isolation";
+import { SEQUENCES } from "@khonsu/core/tables";
 import { expect, test } from "vitest";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import { type ClaimRequest, holderOfClaim } from "../../ports/claim-request.ts";
@@ -66,6 +68,24 @@ test("the prefix of keys that vary is claimed only when planned, and splits no c
   }
   const lows = requests.map(({ ranges }) => ranges.map(({ low }) => low));
   expect(lows).toEqual([[], [], [], [], [], ["bucket/"]]);
+});
+
+test("a claim on all keys does not hold back the claimant's own reservation of a sequence", async () => {
+  const requests: ClaimRequest[] = [];
+  const ask = async (_: number, { request }: { request: ClaimRequest }) => requests.push(request);
+  const host = { runtime: new ManualRuntime(), clock: { next: () => 1 }, randomId: () => 7, shards: { ask } };
+  const client = new ClaimClient(host as never);
+  for (const key of ["apples", "pears"]) {
+    const former = {
+      isolation: "serializable",
+      followKeys: () => ({ shardsOf: () => [0] }),
+      validations: () => [[0, { reads: [{ key }], ranges: [] }]],
+      writes: { entries: [] },
+    };
+    await client.take(former as never, { scope: "prefix", holdMs: 500 });
+  }
+  const isClaimed = (key: string) => requests.at(-1)!.ranges.some((range) => contains(range, key));
+  expect(["figs", SEQUENCES, "plums"].map(isClaimed)).toEqual([true, false, true]);
 });
 
 test.each([false, true])("a claim is released once and counts until then; early: %s", async (isEarly) => {

@@ -11,6 +11,7 @@ import type { RowsRead } from "../../shard/transaction.ts";
 import type { Validation } from "../../shard/validate.ts";
 import { within } from "../../time/pause.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { withoutMarks } from "../read-log.ts";
 import type { ClaimPlan, ClaimUsage } from "../retry-policy.ts";
 import type { SessionHost } from "../session-host.ts";
 import { onlyRowsOf } from "../write-intent.ts";
@@ -191,8 +192,7 @@ function claimsOf(
     if (!used.has(shard)) used.set(shard, { keys: [], ranges: [], rows: [] });
     return used.get(shard)!;
   };
-  if (prefix !== undefined) {
-    const { range } = scanPlan({ prefix });
+  for (const range of prefix === undefined ? [] : withoutMarks(scanPlan({ prefix }).range)) {
     for (const shard of placement.shardsOf(range)) usedIn(shard).ranges = [...usedIn(shard).ranges, range];
   }
   for (const { key, intent, policy } of state.writes.entries) {
