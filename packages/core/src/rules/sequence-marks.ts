@@ -8,8 +8,6 @@ import type { TableRules } from "../row-codec/rules.ts";
 import { SEQUENCES } from "../system-tables.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
-import { type Flow, wait } from "./flow.ts";
-import type { RuleStore } from "./rule-store.ts";
 
 const SequenceMark = rowType({ id: new Utf8(), next: new Float64() }, { key: "id" });
 
@@ -65,14 +63,15 @@ export function advanceMark(
   });
 }
 
-/** Raises marks to at least these values, as a write of the store's own transaction. */
-export function* raiseMarksIn(store: RuleStore, least: { id: string; next: number }[]): Flow<void> {
-  const exists = (yield* wait(store.metadata(SEQUENCES))) !== undefined;
-  const stored = exists ? SequenceMark.each(yield* wait(store.readAll(SEQUENCES))) : [];
-  const marks = new Map(Array.from(stored, ({ id, next }) => [id, next]));
-  const raised = least.filter(({ id, next }) => next > (marks.get(id) ?? Number.NEGATIVE_INFINITY));
-  const policy = { onConflict: "fail", keyColumn: "id", isKeyColumnRequired: true } as const;
-  if (raised.length > 0) yield* wait(store.add(SEQUENCES, SequenceMark.toBatch(raised), policy, true));
+/** The rows that raise the stored marks to at least these values. */
+export function raisedMarks(
+  stored: readonly RecordBatch[],
+  least: readonly { readonly id: string; readonly next: number }[],
+): RecordBatch {
+  const marks = new Map(Array.from(SequenceMark.each(stored), ({ id, next }) => [id, next]));
+  return SequenceMark.toBatch(
+    least.map(({ id, next }) => ({ id, next: Math.max(next, marks.get(id) ?? next) })),
+  );
 }
 
 /** Restores the table of the marks, and lowers none (TB-27). @internal */

@@ -12,7 +12,7 @@ import { type Flow, run, wait } from "./flow.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
 import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
-import { raiseMarksIn } from "./sequence-marks.ts";
+import { raisedMarks } from "./sequence-marks.ts";
 import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
 
 /** @internal */
@@ -94,12 +94,9 @@ export class TransactionSequences implements SequenceUse {
 
   *#raiseMarks(store: RuleStore): Flow<void> {
     for (const [filler, table] of this.#removed ?? []) yield* wait(this.#raiseOnce(table, filler));
-    if (this.#explicit === undefined) return;
+    if (this.#explicit === undefined || this.#explicit.size === 0) return;
     // One that drops all tables and creates them again would lose to its own reservation in each attempt.
-    if (store.dependsOn(SEQUENCES)) {
-      const least = Array.from(this.#explicit, ([{ id }, value]) => ({ id, next: value + 1 }));
-      return yield* raiseMarksIn(store, least);
-    }
+    if (store.dependsOn(SEQUENCES)) return yield* raiseAmongWrites(store, this.#explicit);
     for (const [counter, value] of this.#explicit) yield* wait(counter.raiseAbove(value, this.#commit));
   }
 
@@ -126,4 +123,12 @@ export class TransactionSequences implements SequenceUse {
         ruledTransactionOf(tx).withRules!((rules) => rules.aboveStored(table, sequence.id)),
       );
   }
+}
+
+function* raiseAmongWrites(store: RuleStore, explicit: ReadonlyMap<Counter, number>): Flow<void> {
+  const exists = (yield* wait(store.metadata(SEQUENCES))) !== undefined;
+  const least = Array.from(explicit, ([{ id }, value]) => ({ id, next: value + 1 }));
+  const marks = raisedMarks(exists ? yield* wait(store.readAll(SEQUENCES)) : [], least);
+  const policy = { onConflict: "fail", keyColumn: "id", isKeyColumnRequired: true } as const;
+  yield* wait(store.add(SEQUENCES, marks, policy, true));
 }

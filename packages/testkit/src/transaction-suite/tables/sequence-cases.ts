@@ -114,7 +114,8 @@ export const SEQUENCE_CASES: Cases = {
     await openOrders(stores);
     for (let n = 1; n <= 4; n++) await run(stores, (tx) => ordersOf(tx).insert({ shop: 2, n }));
     const other = await nextId(stores);
-    await run(stores, (tx) => tx.write("orders", loaded(5, other)));
+    const rows = Given.toBatch([5, other].map((id, shop) => ({ shop, id, n: 0 })));
+    await run(stores, (tx) => tx.write("orders", rows));
     await run(stores, (tx) => tx.write("orders", loaded()));
     await run(stores, (tx) => ordersOf(tx).insert({ shop: 1, n: 0 }));
     assert.ok(((await valuesIn(stores, "orders", "id"))[0] as number) > 5);
