@@ -112,7 +112,7 @@ export function* putBatch(
   const stored = table.rules.referrers.length === 0 ? [] : yield* guardedRows(store, table.name);
   yield* wait(store.put(table.name, rows, optionsFor(table, options)));
   store.sequences.noteRows(table, batch);
-  for (const filler of table.sequences) store.sequences.noteAllKnown(filler);
+  for (const filler of table.sequences) store.sequences.noteAllKnown(store, filler);
   store.sequences.noteRemoval(table);
   if (stored.length === 0) return;
   store.heap?.checkHeap(

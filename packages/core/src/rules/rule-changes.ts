@@ -88,7 +88,7 @@ export function* defineRules(
       (each) => each.kind === "sequence" && each.id === filler.sequence.id,
     );
     if (isOwn && isAdded) store.sequences.note(filler, largestOf(yield* wait(store.readAll(name)), filler));
-    if (isAdded && (isOwn || before === undefined)) store.sequences.noteAllKnown(filler);
+    if (isAdded && (isOwn || before === undefined)) store.sequences.noteAllKnown(store, filler);
   }
   if (partitioning !== undefined && before?.definition === undefined)
     yield* repartition(store, name, withCount(partitioning), before === undefined);

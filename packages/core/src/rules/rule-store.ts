@@ -31,7 +31,7 @@ export interface SequenceUse {
   /** @param oldOf as `old` of `noteChange` */
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void;
   /** Call it once the table has only rows of the transaction, and their values were noted or drawn. */
-  noteAllKnown(filler: SequenceFiller): void;
+  noteAllKnown(store: RuleStore, filler: SequenceFiller): void;
   /** If so, no value that is drawn can be taken. */
   areAllKnown(filler: SequenceFiller): boolean;
   /** Call it if the transaction may take values out of the table. */

@@ -68,8 +68,9 @@ export class TransactionSequences implements SequenceUse {
     }
   }
 
-  noteAllKnown({ sequence }: SequenceFiller): void {
+  noteAllKnown({ writes }: RuleStore, { sequence }: SequenceFiller): void {
     this.#allKnown = (this.#allKnown ?? new Set()).add(sequence.id);
+    if (writes.savepoints > 0) writes.onRollback(() => this.#allKnown!.delete(sequence.id));
   }
 
   areAllKnown({ sequence }: SequenceFiller): boolean {

@@ -99,6 +99,23 @@ export const SEQUENCE_CASES: Cases = {
       assert.deepEqual(await valuesIn(stores, "orders", "id"), [1]);
     }),
 
+  "TB-20: values are taken again once a whole write is rolled back": (stores) =>
+    eachWay(stores, async (type, write) => {
+      await run(stores, (tx) => tx.append("orders", loaded(1, 2)));
+      await run(stores, (tx) => tx.alterTable("orders", { restartSequences: { id: 1 } }));
+      await run(stores, async (tx) => {
+        const undone = async () =>
+          tx.nested(async (inner) => {
+            await inner.write("orders", loaded());
+            await inner.table("orders", type).count();
+            throw new Error("undone");
+          });
+        await assert.rejects(undone, { message: "undone" });
+        await write(tx, type, { shop: 1, n: 40 });
+      });
+      assert.deepEqual(await valuesIn(stores, "orders", "id"), [1, 2, 3]);
+    }),
+
   "TB-28: an explicit value counts for the later writes of its transaction": (stores) =>
     eachWay(stores, async (type, write) => {
       await run(stores, async (tx) => {
