@@ -23,6 +23,7 @@ export interface WholeOptions
   readonly schema?: string | undefined;
 }
 
+/** @inline */
 type LoadOptions = Pick<TextOptions, "table" | "onLocations">;
 
 /**

@@ -282,6 +282,7 @@ export interface TablePlan {
  * @returns undefined if the table is already as the change asks
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`,
  *   `KHONSU_INVALID_OPTION`
+ * @internal
  */
 export function planTableChange(
   base: TableFacts | undefined,
