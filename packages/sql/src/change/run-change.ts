@@ -51,6 +51,9 @@ export interface Changed {
 /** Runs the statement on these rows of its target, and returns what `Scratch.text` describes. */
 export type RunOn = (value: TableValue | undefined, form?: PlannedTarget) => Promise<RecordBatch>;
 
+/** The columns may have changed before a write, and changed back before its failure was examined. */
+const MISMATCHED_RUNS_MAX = 3;
+
 /** A table has changed its columns since the statement was planned. */
 class StalePlan extends Error {}
 
@@ -63,18 +66,19 @@ export async function runChange(
   plan: Plan,
   parameters: RecordBatch | undefined,
 ): Promise<Changed | undefined> {
-  try {
-    return await attempt(context, plan, parameters).catch((error: unknown) => {
-      if (!(error instanceof ColumnNotLoaded)) throw error;
-      return attempt(context, withAllColumns(plan), parameters);
-    });
-  } catch (error) {
-    if (error instanceof StalePlan) return undefined;
-    // Under read committed, the columns can also change between the statement's reads and its write.
-    const isMismatch = isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH");
-    if (isMismatch && (await currentShape(context.snapshot, plan.target!.table)) === undefined)
-      return undefined;
-    throw error;
+  for (let runs = 1; ; runs++) {
+    try {
+      return await attempt(context, plan, parameters).catch((error: unknown) => {
+        if (!(error instanceof ColumnNotLoaded)) throw error;
+        return attempt(context, withAllColumns(plan), parameters);
+      });
+    } catch (error) {
+      if (error instanceof StalePlan) return undefined;
+      if (!isKhonsuError(error, "KHONSU_SCHEMA_MISMATCH")) throw error;
+      // Under read committed, the columns can also change between the statement's reads and its write.
+      if ((await currentShape(context.snapshot, plan.target!.table)) === undefined) return undefined;
+      if (runs === MISMATCHED_RUNS_MAX) throw error;
+    }
   }
 }
 
