@@ -1,7 +1,7 @@
 /** AP-47, AP-48: functions and jobs on the routes of partitions. */
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
-import { PartitionLayout, transferOf } from "@khonsu/core/tables";
+import { internalsOf, PartitionLayout } from "@khonsu/core/tables";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
@@ -66,7 +66,7 @@ const requestOf = (subject: TestStore, name: string, shop: number) => ({
 const read = <T>({ runtime, store }: TestStore, body: (tx: TransactionContext) => T) =>
   runtime.settle(store.transact(body));
 const rowsOf = (subject: TestStore, key: string) =>
-  read(subject, async (tx) => (await transferOf(tx).listTables({ key }))[0]?.rows);
+  read(subject, async (tx) => (await internalsOf(tx).listTables!({ key }))[0]?.rows);
 
 test("an argument names the partition of the row with that value, whatever its form", () => {
   const Row = rowType({ n: new Int64(), text: new Utf8() }, { key: ["n", "text"] });

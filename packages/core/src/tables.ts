@@ -25,7 +25,6 @@ export {
 export {
   type BatchAccess,
   BatchTable,
-  batchTableOf,
   eachKey,
   keyIndexOf,
   LOOKUPS_MAX,
@@ -41,28 +40,28 @@ export {
   type CascadeCount,
   needsRules,
   type RuleKeeper,
-  ruledTransactionOf,
-  verifyReferences,
 } from "./row-api/rule-keeper.ts";
 export { type PartitionOpener, SpreadTable } from "./row-api/spread-table.ts";
 export type { TableAccess } from "./row-api/table-access.ts";
+export {
+  type ListOptions,
+  type PartitionSummary,
+  type StoredKey,
+  selectionOf,
+  type TableSummary,
+} from "./row-api/table-listing.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export type { TableSource } from "./row-api/table-source.ts";
 export {
-  type ListOptions,
   type LoadOptions,
   loadRows,
   orEmpty,
-  type PartitionSummary,
   type StagedRows,
-  type StoredKey,
-  selectionOf,
   stageRows,
-  type TableSummary,
-  transferOf,
   type UploadingStore,
   versionOfValue,
 } from "./row-api/table-transfer.ts";
+export { internalsOf, type TransactionInternals, verifyReferences } from "./row-api/transaction-internals.ts";
 export {
   columnsOfKey,
   isInferredKey,
@@ -156,8 +155,8 @@ export {
   type TableChange,
   wantedOf,
 } from "./table/table-change.ts";
-export { nextStep, StepVersions, versionAfterSteps } from "./transaction/step-versions.ts";
-export { type Overwritten, writeWatchOf } from "./transaction/write-watch.ts";
+export { StepVersions, versionAfterSteps } from "./transaction/step-versions.ts";
+export type { Overwritten } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";
 export { areInterchangeable, batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";

@@ -4,7 +4,8 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
-import type { AnyTransaction, RolledBack } from "./change/guarded-writes.ts";
+import { internalsOf } from "@khonsu/core/tables";
+import type { RolledBack } from "./change/guarded-writes.ts";
 import { aborted } from "./engine/engine.ts";
 import { noteShapesRead } from "./tables/table-shape.ts";
 
@@ -83,14 +84,14 @@ export async function inCallback(call: Call, callback: () => Promise<void>): Pro
  *
  * @param waiting aborted by the rollback too
  */
-function watchRollback(tx: AnyTransaction, ended: Promise<void>, waiting?: AbortController): RolledBack {
+function watchRollback(tx: TransactionContext, ended: Promise<void>, waiting?: AbortController): RolledBack {
   const rolledBack: { reason: Error | undefined } = { reason: undefined };
   let hasEnded = false;
   // The rows of a statement that has ended may still be read.
   void ended.then(() => {
     hasEnded = true;
     waiting = undefined;
-    tx.removeRollbackHook?.(hook);
+    internalsOf(tx).removeRollbackHook?.(hook);
   });
   const hook = () => {
     if (hasEnded) return;

@@ -1,5 +1,5 @@
 /** Statements that partition tables, and the partitions that other statements read (SQ-21, SQ-22). */
-import { batchTableOf, layoutOf } from "@khonsu/core/tables";
+import { internalsOf, layoutOf } from "@khonsu/core/tables";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { TableCache } from "../src/tables/table-cache.ts";
 import { TableCopy } from "../src/tables/table-copy.ts";
@@ -89,7 +89,7 @@ function followedKeys(): () => string[] {
 }
 
 async function keysOf(table: string, ...shops: readonly number[]): Promise<string[]> {
-  const metadata = await db.transact((tx) => batchTableOf(tx, table)!.metadata());
+  const metadata = await db.transact((tx) => internalsOf(tx).batchTable!(table).metadata());
   const layout = layoutOf(table, metadata!.definition)!;
   return [...new Set(shops.map((shop) => layout.keys[layout.numberOf(["shop"], [shop])!]!))].sort();
 }

@@ -1,6 +1,6 @@
 /** PT-14: a client that does not say that it knows partitions is refused whatever concerns one. */
 import { rowType } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { afterAll, expect, test, vi } from "vitest";
 import { RequestDispatcher } from "../src/clients/server/request-dispatcher.ts";
@@ -41,7 +41,7 @@ test("no read shows a marker", async () => {
     (tx) => tx.table("sales").get(1),
     (tx) => tx.describeTable("sales"),
     (tx) => tx.scan({ from: "p" }).next(),
-    (tx) => transferOf(tx).listTables(),
+    (tx) => internalsOf(tx).listTables!(),
   ];
   for (const read of reads) await expect(earlier.transact(read)).rejects.toMatchObject(REFUSED);
   expect(await current.transact((tx) => tx.table("sales").count())).toBe(1);

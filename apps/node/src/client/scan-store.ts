@@ -3,7 +3,7 @@
 import type { ScanOptions } from "@khonsu/core";
 import { Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { transferOf, versionOfValue } from "@khonsu/core/tables";
+import { internalsOf, versionOfValue } from "@khonsu/core/tables";
 import { batchOfRows, buildColumn, type PlainRow, parseSchema } from "@khonsu/files/values";
 import { readingOptions } from "../commands/flags/consistency-flags.ts";
 import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
@@ -34,8 +34,8 @@ export async function scanRows(store: StoreClient, selection: Selection): Promis
 export async function scanKeys(store: StoreClient, selection: Selection): Promise<RecordBatch> {
   const rows = await store.transact(async (tx) => {
     const found: PlainRow[] = [];
-    for await (const [key, { numRows }, layout] of transferOf(tx).scanStored(toScanOptions(selection))) {
-      const rows = layout === undefined ? numRows : (await transferOf(tx).listTables({ key }))[0]!.rows;
+    for await (const [key, { numRows }, layout] of internalsOf(tx).scanStored!(toScanOptions(selection))) {
+      const rows = layout === undefined ? numRows : (await internalsOf(tx).listTables!({ key }))[0]!.rows;
       found.push({ [KEY_COLUMN]: key, rows, version: (await versionOfValue(tx, key)) ?? null });
     }
     return found;

@@ -1,7 +1,13 @@
 /** Reads a partitioned table one partition at a time, since it may not fit into the memory of a node. */
 import type { ClusterTransaction } from "@khonsu/cluster";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, layoutOf, missingPartition, type TableSummary, transferOf } from "@khonsu/core/tables";
+import {
+  emptyBatchOf,
+  internalsOf,
+  layoutOf,
+  missingPartition,
+  type TableSummary,
+} from "@khonsu/core/tables";
 import { sameSchema, widestSchema } from "@khonsu/core/values";
 import { fitBatch } from "@khonsu/files/values";
 import { batchesOfTable } from "../client/transfer/table-batches.ts";
@@ -14,7 +20,7 @@ export async function partitionedTable(
   tx: ClusterTransaction,
   key: string,
 ): Promise<TableSummary | undefined> {
-  return (await transferOf(tx).listTables({ key })).find(({ partitions }) => partitions !== undefined);
+  return (await internalsOf(tx).listTables!({ key })).find(({ partitions }) => partitions !== undefined);
 }
 
 /** The keys with a prefix, in order. */
@@ -22,7 +28,7 @@ export async function* scanTables(
   tx: ClusterTransaction,
   prefix: string,
 ): AsyncGenerator<Scanned, void, undefined> {
-  for await (const [key, batch, layout] of transferOf(tx).scanStored({ prefix }))
+  for await (const [key, batch, layout] of internalsOf(tx).scanStored!({ prefix }))
     yield layout === undefined ? { key, batch } : (await partitionedTable(tx, key))!;
 }
 

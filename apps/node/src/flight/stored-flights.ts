@@ -5,7 +5,7 @@
 import { ClusterError, type ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { type RecordBatch, Table } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
-import { batchTableOf, layoutOf, orEmpty, type TableSummary } from "@khonsu/core/tables";
+import { internalsOf, layoutOf, orEmpty, type TableSummary } from "@khonsu/core/tables";
 import { assertSchemaFits } from "@khonsu/core/values";
 import { checkingText } from "@khonsu/files/values";
 import {
@@ -120,7 +120,7 @@ export class StoredFlights implements FlightSource {
 
   async #table(key: string): Promise<Table | PartitionedTable | undefined> {
     const read = async (tx: ClusterTransaction) => {
-      const metadata = await batchTableOf(tx, key)!.metadata();
+      const metadata = await internalsOf(tx).batchTable!(key).metadata();
       return layoutOf(key, metadata?.definition) === undefined ? tx.readTable(key) : "partitioned";
     };
     for (;;) {

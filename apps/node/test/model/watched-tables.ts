@@ -1,7 +1,7 @@
 /** The tables of a program, as a consumer of its watch knows them. */
 import { isDeepStrictEqual } from "node:util";
 import type { Change, TransactionContext } from "@khonsu/core";
-import { changedPartOf, isWatched, layoutOf, transferOf } from "@khonsu/core/tables";
+import { changedPartOf, internalsOf, isWatched, layoutOf } from "@khonsu/core/tables";
 import type { RecordBatch } from "apache-arrow";
 import type { TableName, WholeRow } from "./program.ts";
 import { type TableValues, withoutExtra } from "./table-values.ts";
@@ -39,7 +39,7 @@ export class WatchedTables {
   /** Reads a table again, after changes that no watch has reported. */
   async load(tx: TransactionContext, table: TableName): Promise<void> {
     for (const name of this.#parts.keys()) if (name.startsWith(`${table} `)) this.#parts.delete(name);
-    const [listed] = await transferOf(tx).listTables({ key: table });
+    const [listed] = await internalsOf(tx).listTables!({ key: table });
     const range = { low: table, high: table, isHighIncluded: true };
     for (const key of layoutOf(table, listed!.definition)?.keys.filter((each) => isWatched(range, each)) ?? [
       table,

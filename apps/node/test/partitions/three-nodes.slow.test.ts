@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { KeyMap } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
-import { layoutOf, transferOf } from "@khonsu/core/tables";
+import { internalsOf, layoutOf } from "@khonsu/core/tables";
 import { rowsOf } from "@khonsu/files/values";
 import { live, SqlDatabase } from "@khonsu/sql";
 import { connectCluster } from "@khonsu/transport-connect";
@@ -245,7 +245,7 @@ test("the data page shows one table, in the order of its key", async () => {
 test("while the shard of the marker is down, only statements that need its rows fail", async () => {
   const { shards } = await report();
   const nodeOf = (shard: number) => shards.find((each) => each.shard === shard)!.leader!;
-  const [table] = await client.transact((tx) => transferOf(tx).listTables({ key: "eu/sales" }));
+  const [table] = await client.transact((tx) => internalsOf(tx).listTables!({ key: "eu/sales" }));
   const layout = layoutOf("eu/sales", table!.definition)!;
   const down = nodeOf(new KeyMap({ shardCount: 6 }).shardOf("eu/sales"));
   const isDown = (shop: number) =>

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { writeBatches } from "@khonsu/files";
 import { connectCluster } from "@khonsu/transport-connect";
 import { makeVector, type RecordBatch, Table, Utf8, vectorFromArray } from "apache-arrow";
@@ -73,7 +73,7 @@ async function khonsu(cluster: ProcessCluster, ...args: string[]): Promise<void>
 
 async function expectServed({ addresses }: ProcessCluster, changed: string): Promise<void> {
   await using client = await connectCluster({ addresses });
-  const [table] = await client.transact((tx) => transferOf(tx).listTables({ key: "sales" }));
+  const [table] = await client.transact((tx) => internalsOf(tx).listTables!({ key: "sales" }));
   console.log(`table: ${table!.bytes >> 20} MiB`);
   expect(table!.bytes).toBeGreaterThan(LIMIT_MIB * 2 ** 20);
   expect(await client.transact((tx) => tx.table("sales").count())).toBe(ROWS);

@@ -1,6 +1,6 @@
 /** Runs the tests of the commands that load files on each way into a store. */
 import { Khonsu } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { sql } from "@khonsu/sql";
 import { afterAll, beforeEach, describe } from "vitest";
 import { file } from "../../../../packages/files/test/folder.ts";
@@ -76,7 +76,7 @@ export function inEachStore(declare: (loader: Loader) => void): void {
       loader.store = await open();
       return async () => {
         await using store = loader.store;
-        const tables = await store.transact((tx) => transferOf(tx).listTables());
+        const tables = await store.transact((tx) => internalsOf(tx).listTables!());
         // The tests give a child a name that sorts before that of its parent.
         for (const { key } of tables) await store.transact((tx) => tx.delete(key));
       };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { backup, backupFrames, restore as restoreCluster } from "@khonsu/cluster";
 import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, rowType } from "@khonsu/core";
-import { partitionKey, partitionNameOf, transferOf } from "@khonsu/core/tables";
+import { internalsOf, partitionKey, partitionNameOf } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
@@ -153,7 +153,7 @@ describe.each([
         async transact(body, options) {
           if (isCut) throw new Error("killed");
           const result = await store.transact(body, options);
-          const [sales] = await store.transact((tx) => transferOf(tx).listTables({ key: "sales" }));
+          const [sales] = await store.transact((tx) => internalsOf(tx).listTables!({ key: "sales" }));
           isCut = sales!.partitions!.length === 2;
           return result;
         },

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Khonsu } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { writeBatches } from "@khonsu/files";
 import { connectCluster } from "@khonsu/transport-connect";
 import { makeVector, Table, tableFromArrays } from "apache-arrow";
@@ -83,7 +83,7 @@ describe.each([
   const summary = () =>
     store.transact(async (tx) => {
       const rows = (await tx.read("visits"))!;
-      const { partitioning } = (await transferOf(tx).listTables({ key: "visits" }))[0]!.definition!;
+      const { partitioning } = (await internalsOf(tx).listTables!({ key: "visits" }))[0]!.definition!;
       return [rows.numRows, [...rows.getChild("n")!].reduce((a, b) => a + b, 0), partitioning?.count];
     });
 

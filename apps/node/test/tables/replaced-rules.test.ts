@@ -1,5 +1,5 @@
 /** A load keeps the rules of the table that it replaces, and asks before it changes other tables. */
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { file } from "../../../../packages/files/test/folder.ts";
 import type { StoreClient } from "../../src/client/store-client.ts";
@@ -30,7 +30,7 @@ inEachStore((it) => {
   );
   const all = () => Promise.all(["shops", "orders", "lines", "notes"].map((name) => it.rows(name)));
   const definitions = async () =>
-    (await it.store.transact((tx) => transferOf(tx).listTables())).flatMap(({ key, definition }) =>
+    (await it.store.transact((tx) => internalsOf(tx).listTables!())).flatMap(({ key, definition }) =>
       key.startsWith("khonsu.") ? [] : definition,
     );
   const byPrefix = (cascade: boolean) => {

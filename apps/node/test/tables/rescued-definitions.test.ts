@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { backupFrames, restore as restoreCluster } from "@khonsu/cluster";
 import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, type TableOptions, type TransactionContext } from "@khonsu/core";
-import { partitionNameOf, SQL_DEFAULT, transferOf } from "@khonsu/core/tables";
+import { internalsOf, partitionNameOf, SQL_DEFAULT } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import { type DataType, Field, Float64, Int32, List, Schema, Utf8 } from "apache-arrow";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
@@ -68,7 +68,7 @@ function snapshotOf(store: StoreClient) {
 
 function contentOf(store: StoreClient) {
   return store.transact(async (tx) => {
-    const [table] = await transferOf(tx).listTables({ key: "tills" });
+    const [table] = await internalsOf(tx).listTables!({ key: "tills" });
     const columns = table!.schema.fields.map((each) => `${each} ${each.nullable}`);
     const { rows } = await tx.table("tills").page({ limit: 1000 });
     return { columns, definition: table!.definition, rows: rows as Row[] };

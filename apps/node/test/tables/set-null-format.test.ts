@@ -1,7 +1,7 @@
 /** Definition format 3: a reference that sets only some of its columns to null (TB-19, TB-24). */
 import { join } from "node:path";
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
-import { batchTableOf, encodeDefinition } from "@khonsu/core/tables";
+import { encodeDefinition, internalsOf } from "@khonsu/core/tables";
 import { LevelStorage } from "@khonsu/storage-level";
 import { Int32 } from "apache-arrow";
 import { afterAll, expect, test } from "vitest";
@@ -32,7 +32,7 @@ async function expectSetNull(store: StoreClient): Promise<void> {
 }
 
 const definitionText = async (tx: TransactionContext, key: string) =>
-  encodeDefinition((await batchTableOf(tx, key)!.metadata())!.definition!);
+  encodeDefinition((await internalsOf(tx).batchTable!(key).metadata())!.definition!);
 
 test("a stored backup keeps the columns, through a cluster and a store on disk", async () => {
   await using client = await connect({ address: cluster.addresses });

@@ -3,7 +3,7 @@
  * each table has at the deployment, which a row type need not state.
  */
 import type { TransactionContext } from "@khonsu/core";
-import { batchTableOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { type App, partitionColumnsOf } from "../definition.ts";
 import { partsOfRoute, withPartitionCount } from "../route.ts";
 
@@ -19,7 +19,7 @@ export async function routeApp(tx: TransactionContext, app: App): Promise<Routed
   const counts = new Map<string, number | undefined>();
   for (const name of Object.keys(app.tables)) {
     if (partitionColumnsOf(app.tables, name).length > 0)
-      counts.set(name, (await batchTableOf(tx, name)!.metadata())?.definition?.partitioning?.count);
+      counts.set(name, (await internalsOf(tx).batchTable!(name).metadata())?.definition?.partitioning?.count);
   }
   const storedRoute = (route: string): string => {
     const count = counts.get(partsOfRoute(route)?.table ?? "");

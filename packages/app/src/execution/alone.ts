@@ -1,6 +1,6 @@
 /** Runs a call as a transaction of its own. Queries always do, and mutations that cannot share one. */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import type { TransactionHandle } from "@khonsu/core/transactions";
+import { internalsOf } from "@khonsu/core/tables";
 import { isAppError } from "../errors.ts";
 import type { Environment } from "../options.ts";
 import { holdPosition } from "../order/hold-position.ts";
@@ -15,7 +15,6 @@ import {
   IN_DOUBT,
   isInDoubt,
   isOutage,
-  type RoutedTransaction,
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
@@ -29,10 +28,6 @@ import {
 } from "./outcomes.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { isolate } from "./supervisor.ts";
-
-/** The stores of this release have these members. */
-type NestedTransaction = TransactionContext &
-  Partial<Pick<TransactionHandle, "finishOperations" | "isAwaitingStore">>;
 
 export class AloneRunner {
   readonly #store: AppStore;
@@ -51,16 +46,16 @@ export class AloneRunner {
     const { supervisor } = this.#environment;
     let thrown: unknown;
     /** Defined while the body runs. */
-    let running: NestedTransaction | undefined;
+    let running: TransactionContext | undefined;
     // Its handle ends with it, so branches of a failed body that still run cannot write any more.
-    const nested = async (tx: NestedTransaction) => {
+    const nested = async (tx: TransactionContext) => {
       const onCommit = tx.onCommit.bind(tx);
       tx.onCommit = (hook) => onCommit(guardedHook(hook, call.name, this.#environment));
       try {
         if (supervisor !== undefined) await isolate(supervisor);
         running = tx;
         const reply = await runBody(call, tx, this.#environment);
-        await tx.finishOperations?.();
+        await internalsOf(tx).finishOperations?.();
         return reply;
       } catch (error) {
         // A nested transaction that the body has left open would replace the error.
@@ -82,7 +77,7 @@ export class AloneRunner {
         return failureReply(call, error, this.#environment);
       }
     };
-    const awaitsOwnPromise = () => running !== undefined && running.isAwaitingStore !== true;
+    const awaitsOwnPromise = () => running !== undefined && internalsOf(running).isAwaitingStore !== true;
     const endHold = call.position && holdPosition(call.position, awaitsOwnPromise, this.#environment);
     try {
       return await this.#transact(call, body);
@@ -120,9 +115,9 @@ export class AloneRunner {
     let committed: string | undefined;
     this.#running.add(controller);
     try {
-      return await this.#store.transact(async (tx: RoutedTransaction) => {
+      return await this.#store.transact(async (tx) => {
         const { route } = call.definition;
-        if (isPartitionRoute(route)) tx.routeTo?.(routeFor(route, call.args));
+        if (isPartitionRoute(route)) internalsOf(tx).routeTo?.(routeFor(route, call.args));
         const stored = outcome && (await this.#storedReply(tx, outcome));
         if (stored !== undefined) return stored;
         const reply = await body(tx);

@@ -1,11 +1,12 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
+import { internalsOf } from "@khonsu/core/tables";
 import type { Environment } from "../options.ts";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
 import { isPartitionRoute } from "../route.ts";
 import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
-import { type Call, failureReply, type RoutedTransaction } from "./call.ts";
+import { type Call, failureReply } from "./call.ts";
 import { type CallEnd, CallScope } from "./call-scope.ts";
 import { BatchOutcomes, type OpenWindows } from "./outcome-log.ts";
 import type { OutcomeLogs } from "./outcome-logs.ts";
@@ -35,7 +36,7 @@ export interface PredictedAttempt {
 }
 
 export class BatchAttempt {
-  readonly tx: RoutedTransaction;
+  readonly tx: TransactionContext;
   /**
    * They hold only if the transaction commits. A call has none if it did not fit into the batch (AP-5), or
    * has to wait for its predecessor (AP-23).
@@ -98,7 +99,7 @@ export class BatchAttempt {
         tx.savepoint(SAVEPOINT);
         const end = await this.#runCall(call, scope);
         // The commit may have to read a marker.
-        if (isPartitionRoute(call.route)) tx.routeTo?.(call.route);
+        if (isPartitionRoute(call.route)) internalsOf(tx).routeTo?.(call.route);
         // TX-70: its reads have failed through no fault of its own, and so will the commit.
         if (end.kind === "evicted" && this.#prediction?.hasHeld === false) {
           this.isFull = true;
@@ -140,7 +141,7 @@ export class BatchAttempt {
     const { tx } = this;
     let hasLeft = false;
     if (isPartitionRoute(call.route)) {
-      tx.routeTo?.(call.route, () => {
+      internalsOf(tx).routeTo?.(call.route, () => {
         if (!hasLeft) this.#environment.onEvent({ kind: "crossedShards", name: call.name });
         hasLeft = true;
         return scope.evict();

@@ -19,7 +19,7 @@ import type {
   TransactionContext,
   Unchecked,
 } from "@khonsu/core";
-import { ruledTransactionOf, verifyReferences } from "@khonsu/core/tables";
+import { internalsOf, type TransactionInternals, verifyReferences } from "@khonsu/core/tables";
 import { guardedHook } from "./call.ts";
 import type { CallScope } from "./call-scope.ts";
 
@@ -54,7 +54,11 @@ export function batchedTransaction(
   return new BatchedTransaction(tx, scope, name) as unknown as TransactionContext;
 }
 
-class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evicting>, unknown> {
+class BatchedTransaction
+  implements
+    Record<Exclude<keyof TransactionContext, Evicting>, unknown>,
+    Pick<TransactionInternals, "guardOperations" | "verifyReferences">
+{
   readonly #tx: TransactionContext;
   readonly #scope: CallScope;
   readonly #name: string;
@@ -95,7 +99,7 @@ class BatchedTransaction implements Record<Exclude<keyof TransactionContext, Evi
   }
 
   /** Called once the body has returned. */
-  verifyReferences(): unknown {
+  verifyReferences(): MaybePromise<void> {
     const verifying = verifyReferences(this.#open());
     this.#scope.hasReturned = true;
     return this.#scope.read(verifying);
@@ -215,7 +219,7 @@ class BatchedTable implements AnyTable {
 
   /** An upsert that omits such a column keeps its value. */
   #hasDefault(name: string): boolean {
-    const rules = [this.#type!.rules, ruledTransactionOf(this.#tx).knownRules?.(this.#key)];
+    const rules = [this.#type!.rules, internalsOf(this.#tx).knownRules?.(this.#key)];
     return rules.some((each) => each?.defaults.some(({ column }) => column === name));
   }
 

@@ -1,7 +1,6 @@
 /** One run of a call's body, under its deadline and the node's supervisor. */
 import type { TransactionContext } from "@khonsu/core";
-import { verifyReferences } from "@khonsu/core/tables";
-import type { TransactionHandle } from "@khonsu/core/transactions";
+import { internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { tablesIn } from "../definition.ts";
 import { JobWriter } from "../jobs/job-writer.ts";
 import type { Environment } from "../options.ts";
@@ -11,9 +10,6 @@ import { Deadline } from "./deadline.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { type AppCode, inOwnJob } from "./supervisor.ts";
 
-/** The stores of this release have the further member. */
-type GuardedTransaction = TransactionContext & Partial<Pick<TransactionHandle, "guardOperations">>;
-
 /** One of the two is called, possibly at once. Promises in their place would slow down a batch. */
 export interface BodyListener {
   onReturned(reply: string): void;
@@ -21,7 +17,7 @@ export interface BodyListener {
 }
 
 /** Call it after `isolate`, and await the result directly. Resolves with the reply. */
-export function runBody(call: Call, tx: GuardedTransaction, environment: Environment): Promise<string> {
+export function runBody(call: Call, tx: TransactionContext, environment: Environment): Promise<string> {
   return new Promise((onReturned, onThrown) =>
     new BodyRun(call, tx, environment, { onReturned, onThrown }).start(),
   );
@@ -30,12 +26,12 @@ export function runBody(call: Call, tx: GuardedTransaction, environment: Environ
 export class BodyRun implements AppCode {
   readonly name: string;
   readonly #call: Call;
-  readonly #tx: GuardedTransaction;
+  readonly #tx: TransactionContext;
   readonly #environment: Environment;
   readonly #listener: BodyListener;
   #isEnded = false;
 
-  constructor(call: Call, tx: GuardedTransaction, environment: Environment, listener: BodyListener) {
+  constructor(call: Call, tx: TransactionContext, environment: Environment, listener: BodyListener) {
     this.name = call.name;
     this.#call = call;
     this.#tx = tx;
@@ -67,7 +63,7 @@ export class BodyRun implements AppCode {
     const deadline = new Deadline(call, startedAt, environment);
     let reply: string | undefined;
     let error: unknown;
-    tx.guardOperations?.(deadline.check);
+    internalsOf(tx).guardOperations?.(deadline.check);
     try {
       const taken = call.takeArguments();
       const args = taken instanceof Promise ? await taken : taken;
@@ -93,7 +89,7 @@ export class BodyRun implements AppCode {
   #end(): boolean {
     if (this.#isEnded) return false;
     this.#isEnded = true;
-    this.#tx.guardOperations?.(undefined);
+    internalsOf(this.#tx).guardOperations?.(undefined);
     this.#environment.supervisor?.leave(this);
     return true;
   }

@@ -1,5 +1,5 @@
 /** A call that has been admitted: how its body runs, and which reply each way of ending gets. */
-import { isKhonsuError, type MaybePromise, type Store, type TransactionContext } from "@khonsu/core";
+import { isKhonsuError, type MaybePromise, type Store } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import type { AppFunction, TableTypes } from "../definition.ts";
 import { isAppError } from "../errors.ts";
@@ -13,11 +13,6 @@ import { type AppCode, inOwnJob } from "./supervisor.ts";
 
 /** An embedded store, a session or client of a cluster, or a node. Only the first has no shards. */
 export type AppStore = Pick<Store, "transact" | "live"> & { shardOf?(key: string): number };
-
-/** The transactions of a cluster have the further member. */
-export interface RoutedTransaction extends TransactionContext {
-  routeTo?(partition: string, onLeave?: () => never): void;
-}
 
 /** The defaults of a store may be weaker. */
 export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as const;

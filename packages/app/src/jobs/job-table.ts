@@ -12,7 +12,7 @@ import {
   type TransactionContext,
 } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { PARTITION_PREFIX, type TableSummary, transferOf } from "@khonsu/core/tables";
+import { internalsOf, PARTITION_PREFIX, type TableSummary } from "@khonsu/core/tables";
 import { idPrefixAt } from "../call-id.ts";
 import type { Environment } from "../options.ts";
 import { routeOfTable, tableOfRoute } from "../route.ts";
@@ -70,7 +70,7 @@ export function routeOfJobTable(key: string): string | undefined {
  */
 export async function listJobTables(tx: TransactionContext, prefix = ""): Promise<TableSummary[]> {
   const list = (start: string) =>
-    transferOf(tx).listTables({ prefix: start, bytesMin: Number.POSITIVE_INFINITY });
+    internalsOf(tx).listTables!({ prefix: start, bytesMin: Number.POSITIVE_INFINITY });
   const tables = [...(await list(prefix)), ...(await list(PARTITION_PREFIX + prefix))];
   return tables.filter(({ key }) => routeOfJobTable(key) !== undefined);
 }

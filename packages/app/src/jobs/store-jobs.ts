@@ -3,7 +3,7 @@
  * those of other threads and processes, which may have ended, by listing the store's tables now and then.
  */
 import { isKhonsuError, type Runtime, systemRuntime } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { isOutage } from "../execution/call.ts";
 import { JobRunner } from "./job-runner.ts";
 import type { JobSteps } from "./job-steps.ts";
@@ -72,7 +72,7 @@ async function routesWithJobs({ environment, store }: JobSteps): Promise<string[
     timeout: environment.limits.timeoutMs,
   } as const;
   const keys = await store.transact(async (tx) => {
-    const found = transferOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
+    const found = internalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
     return found ?? (await listJobTables(tx)).map(({ key }) => key);
   }, options);
   return keys.flatMap((key) => routeOfJobTable(key) ?? []);

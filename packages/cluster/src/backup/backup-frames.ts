@@ -3,11 +3,11 @@ import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   encodeDefinition,
+  internalsOf,
   isPartitionKey,
   PARTITION_PREFIX,
   PARTITIONS_END,
   type TableSummary,
-  transferOf,
 } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
@@ -66,13 +66,13 @@ const encoder = new TextEncoder();
 
 /** @internal The keys that need format 2 or 3, partitions first. Without any, the backup has format 1. */
 export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
-  const tables = await transferOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
+  const tables = await internalsOf(tx).listTables!({ bytesMin: WHOLE_BYTES_MAX });
   return [...(await listPartitions(tx)), ...tables];
 }
 
 /** @internal All partitions, also those of Khonsu's own tables and those whose marker is missing. */
 export async function listPartitions(tx: TransactionContext): Promise<readonly TableSummary[]> {
-  const reserved = await transferOf(tx).listTables({ prefix: PARTITION_PREFIX });
+  const reserved = await internalsOf(tx).listTables!({ prefix: PARTITION_PREFIX });
   return reserved.filter(({ key }) => isPartitionKey(key));
 }
 
@@ -86,7 +86,7 @@ export const ALL_STORED = [
 /** @internal All keys as they are stored, in order. A partitioned table is never in memory as a whole. */
 export async function* keysToBackUp(tx: TransactionContext): AsyncGenerator<readonly [string, RecordBatch]> {
   for (const range of ALL_STORED)
-    for await (const [key, rows] of transferOf(tx).scanStored(range)) yield [key, rows];
+    for await (const [key, rows] of internalsOf(tx).scanStored!(range)) yield [key, rows];
 }
 
 /**

@@ -9,6 +9,7 @@ import { codeOf } from "@khonsu/core/errors";
 import {
   describePartitioning,
   emptyBatchOf,
+  internalsOf,
   isPartitionKey,
   isSamePartitioning,
   type LoadOptions,
@@ -16,7 +17,6 @@ import {
   type StagedRows,
   stageRows,
   tableOfKey,
-  transferOf,
   type UploadingStore,
 } from "@khonsu/core/tables";
 import { type BackupValue, type Marker, skipValue } from "./backup-values.ts";
@@ -166,7 +166,7 @@ function fillPartitions(
 ): Promise<number[]> {
   const { definition, layout, schema } = table;
   return store.transact(async (tx) => {
-    const [stored] = await transferOf(tx).listTables({ key: layout.table });
+    const [stored] = await internalsOf(tx).listTables!({ key: layout.table });
     const present = stored?.partitions?.map(({ key }) => key) ?? [];
     const absent = table.missing.filter((number) => !present.includes(layout.keys[number]!));
     const copy = layout.isCopied && present.length > 0 ? await tx.read(present[0]!) : undefined;

@@ -46,6 +46,7 @@ import {
   type TableChange,
   type TableDefinition,
   type TableSummary,
+  type TransactionInternals,
   type TransactionRules,
   tableOfKey,
   versionAfterSteps,
@@ -80,7 +81,10 @@ interface DefinitionChange {
   ruled(rules: TransactionRules): MaybePromise<void>;
 }
 
-export class ClusterTransaction extends TransactionHandle implements OpenTransaction {
+export class ClusterTransaction
+  extends TransactionHandle
+  implements OpenTransaction, Omit<TransactionInternals, "findKeys">
+{
   readonly #state: ClusterState;
   readonly #scope: number;
   /** While `commit` waits for operations, they need the status "open", which would allow a rollback. */
@@ -133,12 +137,7 @@ export class ClusterTransaction extends TransactionHandle implements OpenTransac
     return id && host.shards.predictLocally?.(id);
   }
 
-  /**
-   * Makes the transaction read the copies beside a partition (PT-7).
-   *
-   * @param onLeave is called in place of any later read or write in another shard
-   * @internal
-   */
+  /** @internal */
   routeTo(partition: string, onLeave?: () => never): void {
     const { count, number } = partitionNameOf(partition)!;
     this.#state.layouts.visit(number, count);

@@ -2,7 +2,7 @@
 import type { ClusterSession } from "@khonsu/cluster";
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
 import { Table as EngineTable } from "@khonsu/core/internal";
-import { batchTableOf, keyIndexOf } from "@khonsu/core/tables";
+import { internalsOf, keyIndexOf } from "@khonsu/core/tables";
 import { howMany } from "@khonsu/properties/how-many";
 import {
   Binary,
@@ -137,7 +137,7 @@ test("AV-24: rows with an ordered dictionary are written and read by range as ba
       session.transact((tx) => Promise.all(rows.map((row) => tx.table("t", Task).insert(row)))),
     );
     const found = session.transact(async (tx) => {
-      const table = batchTableOf(tx, "t")!;
+      const table = internalsOf(tx).batchTable!("t");
       return table.between((await table.metadata())!, keyIndexOf("id"), undefined, undefined, 9);
     });
     expect(Task.rows(await cluster.runtime.settle(found))).toEqual(rows);

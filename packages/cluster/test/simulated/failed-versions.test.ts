@@ -3,7 +3,7 @@
 import { ClusterError, ClusterSession, type ShardAccess, type ShardRequest } from "@khonsu/cluster";
 import { EarlierClients } from "@khonsu/cluster/internal";
 import { rowType, toRange } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
@@ -100,7 +100,7 @@ test("a table is defined although the first requests for the version fail", () =
 test("a list of tables whose request has failed does not raise the version", () =>
   inOneShard(async (cluster) => {
     const { session, sent } = clientOf(cluster, 1);
-    await session.transact((tx) => transferOf(tx).listTables(), { isolation: "read-committed" });
+    await session.transact((tx) => internalsOf(tx).listTables!(), { isolation: "read-committed" });
     const requests = sent.filter((each) => each.kind === "featureVersion");
     expect(requests.map(({ isPassive }) => isPassive)).toEqual([true, true]);
   }));

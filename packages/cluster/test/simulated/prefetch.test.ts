@@ -7,7 +7,7 @@ import {
 } from "@khonsu/cluster";
 import { KeyMap, pause } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
-import { batchTableOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { Float64, Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
@@ -189,7 +189,7 @@ test("a row whose key is NaN is fetched once", () =>
 test("a prefetched row also serves a read by an inferred key of the same column", () =>
   withClient(async ({ afterConflict, requests }) => {
     const found = await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
-      const table = batchTableOf(tx, EVEN)!;
+      const table = internalsOf(tx).batchTable!(EVEN);
       const metadata = { ...(await table.metadata())!, keyColumn: table.inferredKey("id") };
       requests.length = 0;
       const index = { name: "", on: ["id"], unique: true };

@@ -3,7 +3,7 @@
 import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
 import { KeyMap, type ShardStateMachine, shardsOf } from "@khonsu/cluster/internal";
 import { optional, rowType } from "@khonsu/core";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -331,7 +331,7 @@ test("UP-8: an upload follows its key through a split, and so does the declared 
     );
     expect(await heldBytes(cluster)).toBe(0);
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });
-    const list = await runtime.settle(session.transact((tx) => transferOf(tx).listTables()));
+    const list = await runtime.settle(session.transact((tx) => internalsOf(tx).listTables!()));
     expect(list).toMatchObject([{ key: MOVED, rows: 3000, definition: { key: ["id"] } }]);
     expect(await read(cluster, MOVED)).toEqual(ROWS);
   }));
@@ -423,7 +423,7 @@ test("a large table that replaces another is indexed by its shard, and only a sm
         .node(1)
         .session()
         .transact(async (tx) => {
-          transferOf(tx).replaceTable("t", tableFromArrays({ id }).batches[0]!, definition);
+          internalsOf(tx).replaceTable!("t", tableFromArrays({ id }).batches[0]!, definition);
           isBuffered = await tx.has("t");
         });
       const outcome = await cluster.runtime

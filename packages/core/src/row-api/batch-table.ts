@@ -32,7 +32,7 @@ import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
 import { HEAP_BYTES } from "./heap-use.ts";
-import type { BatchChanges, RuledTransaction } from "./rule-keeper.ts";
+import type { BatchChanges, RuleKeeper } from "./rule-keeper.ts";
 import { policyOfPartitions, SpreadTable } from "./spread-table.ts";
 import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
@@ -145,12 +145,9 @@ export function keyIndexOf(keyColumn: string): IndexDefinition {
   return { name: "", on: columnsOfKey(keyColumn), unique: true };
 }
 
-/** Undefined for a transaction that is not one of this project's stores. @internal */
-export function batchTableOf(tx: TransactionContext, key: string): BatchTable | undefined {
-  return (tx as { batchTable?(key: string): BatchTable }).batchTable?.(key);
+interface WritingTransaction extends Pick<TransactionContext, "append" | "upsert"> {
+  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
 }
-
-type WritingTransaction = Pick<TransactionContext, "append" | "upsert"> & Pick<RuledTransaction, "withRules">;
 
 /** @internal */
 export class BatchTable {

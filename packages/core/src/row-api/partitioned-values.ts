@@ -4,7 +4,7 @@ import { PARTITION_PREFIX } from "../partition-key.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import { fromChunks, type StoredValue } from "../values/stored-value.ts";
-import type { ListOptions, TableSummary } from "./table-transfer.ts";
+import type { ListOptions, TableSummary } from "./table-listing.ts";
 
 /** @param batches those of all partitions, in turn @internal */
 export function joinPartitions(batches: readonly RecordBatch[]): StoredValue {

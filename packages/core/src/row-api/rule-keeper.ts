@@ -7,12 +7,11 @@ import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
 import { sqlDefaultPositions } from "../engine/sql-defaults.ts";
 import type { Table } from "../engine/table.ts";
-import type { TableRules } from "../row-codec/rules.ts";
 import { isGuarded, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { TableAccess } from "./table-access.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
@@ -98,30 +97,6 @@ export interface RuleKeeper {
   skipValues(name: string, column: string, rows: RecordBatch): MaybePromise<void>;
   /** The least value of a sequence above those of all rows. Undefined if the table has none with this id. */
   aboveStored(name: string, sequenceId: string): MaybePromise<number | undefined>;
-}
-
-/** The members that the transactions of this project's stores have for rules. @internal */
-export interface RuledTransaction {
-  /** Calls `use` after the earlier operations. Later ones wait for its result. */
-  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
-  verifyReferences(skipsDeferred: boolean): MaybePromise<void>;
-  /** The rules of a table, as far as they are known without a request. */
-  knownRules(key: string): TableRules | undefined;
-}
-
-/** @internal */
-export function ruledTransactionOf(tx: TransactionContext): Partial<RuledTransaction> {
-  return tx as Partial<RuledTransaction>;
-}
-
-/**
- * Verifies the references of the writes so far, as the commit would. A failure leaves the writes in place.
- *
- * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
- * @internal
- */
-export function verifyReferences(tx: TransactionContext, { skipsDeferred = false } = {}): MaybePromise<void> {
-  return ruledTransactionOf(tx).verifyReferences?.(skipsDeferred);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** The transaction methods that tools need to load, list and restore whole tables, in every kind of store. */
+/** How tools load and restore whole tables, in every kind of store. */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
@@ -7,72 +7,9 @@ import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import type { PartitionLayout } from "../table/partition-layout.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
-import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
-
-/** @internal */
-export interface TableSummary {
-  readonly key: string;
-  readonly rows: number;
-  /** The approximate memory size of the rows. */
-  readonly bytes: number;
-  readonly schema: Schema;
-  readonly definition: TableDefinition | undefined;
-  /** Only for a partitioned table. The rows and bytes of a copied table are those of one copy. */
-  readonly partitions?: readonly PartitionSummary[];
-  /** Only for a committed partition in a cluster. */
-  readonly shard?: number | undefined;
-}
-
-/** @internal */
-export interface PartitionSummary extends Pick<TableSummary, "bytes" | "key" | "rows" | "schema" | "shard"> {
-  readonly number: number;
-}
-
-/** @internal */
-export interface ListOptions {
-  readonly prefix?: string | undefined;
-  /** An alternative to `prefix` that selects only this key. */
-  readonly key?: string | undefined;
-  /** Smaller values are listed only if they are declared. Default: 0. */
-  readonly bytesMin?: number | undefined;
-}
-
-/** @internal */
-export function selectionOf({ key, prefix }: ListOptions): ScanOptions {
-  if (key !== undefined) return { from: key, to: `${key}\u0000` };
-  return prefix === undefined ? {} : { prefix };
-}
-
-/** A key with its own rows. A marker has none, and is the only kind of key with a layout. @internal */
-export type StoredKey = readonly [key: string, rows: RecordBatch, layout: PartitionLayout | undefined];
-
-/** @internal */
-export interface TableTransfer {
-  /** Like `scan`, but it does not read the partitions of a table in place of its marker. */
-  scanStored(options: ScanOptions): Iterable<StoredKey> | AsyncIterable<StoredKey>;
-  /** Replaces the rows and the definition (TB-2). Without a definition the table becomes undeclared. */
-  replaceTable(
-    key: string,
-    rows: RecordBatch,
-    definition: TableDefinition | undefined,
-    options?: WriteOptions,
-    isRestore?: boolean,
-  ): MaybePromise<void>;
-  /** Lists tables in key order. Of those that the transaction has written it reads all rows. */
-  listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
-  /**
-   * Selects among the keys of the newest commit. Unlike a listing, it touches no value and counts as no read.
-   * Only a store that has all keys in its process offers it.
-   */
-  findKeys?(isWanted: (key: string) => boolean): string[];
-}
-
-/** The transactions of all stores have these methods, which are not part of their public types. @internal */
-export function transferOf(tx: TransactionContext): TableTransfer {
-  return tx as TransactionContext & TableTransfer;
-}
+import type { TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import { internalsOf } from "./transaction-internals.ts";
 
 /** Like `version`, but undefined for a partitioned table, which is not one value (PT-9). @internal */
 export async function versionOfValue(tx: TransactionContext, key: string): Promise<number | undefined> {
@@ -113,7 +50,7 @@ export function loadRows(
   if (mode === "replace") {
     const batch = toRecordBatch(rows);
     if (definition !== undefined) checkRows(batch);
-    return transferOf(tx).replaceTable(key, batch, definition, options, isRestore);
+    return internalsOf(tx).replaceTable!(key, batch, definition, options, isRestore);
   }
   if (mode === "write" || mode === "append" || mode === "upsert") return tx[mode](key, rows, options);
   throw new KhonsuError(

@@ -5,7 +5,7 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { Cells } from "../engine/cells/cell.ts";
-import { ruledTransactionOf } from "../row-api/rule-keeper.ts";
+import { internalsOf } from "../row-api/transaction-internals.ts";
 import { SEQUENCES } from "../system-tables.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { type Flow, run, wait } from "./flow.ts";
@@ -121,7 +121,7 @@ export class TransactionSequences implements SequenceUse {
     return this.#sequences
       .counterOf(sequence)
       .raiseOnce(this.#commit, (tx) =>
-        ruledTransactionOf(tx).withRules!((rules) => rules.aboveStored(table, sequence.id)),
+        internalsOf(tx).withRules!((rules) => rules.aboveStored(table, sequence.id)),
       );
   }
 }

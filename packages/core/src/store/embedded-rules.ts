@@ -228,7 +228,7 @@ export class EmbeddedRuleStore implements StoredTables {
   }
 }
 
-/** As `TableTransfer.replaceTable`, without the rules. */
+/** As `TransactionInternals.replaceTable`, without the rules. */
 export function replaceTable(
   state: TransactionState,
   key: string,

@@ -296,22 +296,22 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
     }
   }
 
-  /** Waits for the calls that were not awaited, as the commit does. @internal */
+  /** @internal */
   finishOperations(): Promise<void> | undefined {
     return this.state.finishOperations();
   }
 
-  /** Whether an operation waits for a response of the store. @internal */
+  /** @internal */
   get isAwaitingStore(): boolean {
     return this.state.isAwaitingStore;
   }
 
-  /** Calls `check` before each operation of the transaction, which fails if it throws. @internal */
+  /** @internal */
   guardOperations(check: (() => void) | undefined): void {
     this.state.guard = check;
   }
 
-  /** See `ScopedState.atomically`. @internal */
+  /** @internal */
   atomically(steps: readonly (() => unknown)[]): MaybePromise<void> {
     this.state.checkUsable(this.scope);
     return this.state.atomically(steps);

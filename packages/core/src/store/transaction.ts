@@ -31,13 +31,14 @@ import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
 import { OpenTable } from "../row-api/open-table.ts";
 import { listWithPartitions } from "../row-api/partitioned-values.ts";
 import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
-import { describeTable } from "../row-api/table-metadata.ts";
 import {
   type ListOptions,
   type StoredKey,
   selectionOf,
   type TableSummary,
-} from "../row-api/table-transfer.ts";
+} from "../row-api/table-listing.ts";
+import { describeTable } from "../row-api/table-metadata.ts";
+import type { TransactionInternals } from "../row-api/transaction-internals.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
@@ -81,7 +82,10 @@ import { ensure, put, stepsOf } from "../transaction/writes.ts";
 import { replaceTable } from "./embedded-rules.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
 
-export class Transaction extends TransactionHandle implements OpenTransaction {
+export class Transaction
+  extends TransactionHandle
+  implements OpenTransaction, Omit<TransactionInternals, "routeTo">
+{
   readonly #state: TransactionState;
   readonly #scope: number;
 

@@ -7,8 +7,6 @@ import { type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "../isolation/timestamp.ts";
 import { versionMismatch, type WriteListener, type WriteSet } from "../isolation/write-set.ts";
 import { tableOfKey } from "../partition-key.ts";
-import type { MaybePromise } from "./promise.ts";
-import type { TransactionContext } from "./transaction-context.ts";
 import { type AnyEntry, lastStepOf } from "./write-watch.ts";
 
 type Writes = Pick<WriteSet<never>, "onRollback" | "savepoints" | "watches">;
@@ -18,16 +16,6 @@ type Presence = "present" | "absent" | "as before";
 
 /** The versions of steps are above those of all commits, so that a later commit never repeats one. */
 const FIRST_VERSION = TIMESTAMP_MAX - 2 ** 24;
-
-/**
- * Ends a step of the transaction, once its operations have taken effect. The first call begins the first one.
- *
- * @throws KhonsuError `KHONSU_VERSION_MISMATCH` in a store whose commit checks the conditions of writes
- * @internal
- */
-export function nextStep(tx: TransactionContext): MaybePromise<void> {
-  return (tx as { nextStep?(): Promise<void> }).nextStep?.();
-}
 
 /** The version that `tx.version` reports for a committed one. Undefined means an absent key. @internal */
 export function versionAfterSteps(

@@ -87,7 +87,7 @@ export abstract class ScopedState<H extends ScopedHost = ScopedHost> {
   declare wantsRetry: boolean;
   declare commitHooks: ((timestamp: CommitTimestamp) => void)[] | undefined;
   declare rollbackHooks: (() => void)[] | undefined;
-  /** See `TransactionHandle.guardOperations`. @internal */
+  /** Called before each operation, which fails if it throws. @internal */
   declare guard: (() => void) | undefined;
   /** Undefined before the first savepoint, because few transactions have one. */
   declare private savepointsMade: Savepoint[] | undefined;

@@ -10,7 +10,6 @@ import type { WriteListener, WriteSet } from "../isolation/write-set.ts";
 import { tableOfKey } from "../partition-key.ts";
 import { isInferredKey, isSameKeyName } from "../row-codec/composite-key.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
-import type { TransactionContext } from "./transaction-context.ts";
 import type { ScopedState } from "./transaction-state.ts";
 
 /** What a write replaces: the whole value of a key, or some of its rows. @internal */
@@ -37,11 +36,6 @@ interface Changes {
 
 type AddedBatch = NonNullable<MergeOperation["added"]>;
 type Watched = Pick<WriteSet<never>, "watches">;
-
-/** Undefined for a transaction that is not one of this project's stores. @internal */
-export function writeWatchOf(tx: TransactionContext): WriteWatch | undefined {
-  return (tx as { watchWrites?(): WriteWatch | undefined }).watchWrites?.();
-}
 
 /** @internal */
 export class WriteWatch implements WriteListener {

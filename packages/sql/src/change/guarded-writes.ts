@@ -3,7 +3,7 @@
  * as those of `tx.table` do not wait for statements, so a change checks for them at the moment of its write.
  */
 import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
-import { type Overwritten, writeWatchOf } from "@khonsu/core/tables";
+import { internalsOf, type Overwritten } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
 import type { TableRef } from "../tables/names.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
@@ -27,19 +27,14 @@ export interface ChangeSnapshot extends WorkSnapshot {
   readonly write: (overwritten: readonly Overwritten[], write: () => MaybePromise<void>) => Promise<void>;
 }
 
-/** Only the transactions of this project's stores have these methods. */
-export interface AnyTransaction extends TransactionContext {
-  atomically?(steps: readonly (() => unknown)[]): MaybePromise<void>;
-  removeRollbackHook?(hook: () => void): void;
-}
-
 /**
  * Makes the calls of one write, and undoes them all if one fails (TB-7).
  *
  * @param steps must not be `async`: an embedded store has to see a failure before the program's next call
  */
-export async function atomically(tx: AnyTransaction, steps: readonly (() => unknown)[]): Promise<void> {
-  if (tx.atomically !== undefined) return tx.atomically(steps);
+export async function atomically(tx: TransactionContext, steps: readonly (() => unknown)[]): Promise<void> {
+  const internals = internalsOf(tx);
+  if (internals.atomically !== undefined) return internals.atomically(steps);
   const name = "khonsu:statement";
   tx.savepoint(name);
   try {
@@ -67,7 +62,7 @@ export async function guarded<R>(
   for (let runs = 0; runs < RUNS_MAX; runs++) {
     if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
     // With `store`, only SQL writes in the transaction.
-    const watch = store === undefined ? writeWatchOf(tx) : undefined;
+    const watch = store === undefined ? internalsOf(tx).watchWrites?.() : undefined;
     const reads: TableRef[] | undefined = watch && [];
     const isRead = (key: string) =>
       reads!.some((ref) => (ref.prefix === undefined ? key === ref.key : key.startsWith(ref.prefix)));

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
-import { batchTableOf, HEAP_BYTES, type Overwritten, plainKeyName } from "@khonsu/core/tables";
+import { HEAP_BYTES, internalsOf, type Overwritten, plainKeyName } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
@@ -98,7 +98,7 @@ async function attempt(
   expectPartition(snapshot, plan, () => parameters);
   const shape = planned(await currentShape(snapshot, table));
   const generated = new GeneratedValues(
-    table.ref.key === undefined ? undefined : batchTableOf(snapshot.tx, table.ref.key),
+    table.ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(table.ref.key),
     shape,
   );
   const run: RunOn = (value, form = target) => runDrawing(context, plan, form, value, parameters, generated);
@@ -293,7 +293,8 @@ async function writeChanged(
 ): Promise<void> {
   // The keys of a prefix are in one store, so any of them has its heap.
   const someKey = table.ref.key ?? value.keys![0]!.key;
-  batchTableOf(snapshot.tx, someKey)?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
+  const someTable = internalsOf(snapshot.tx).batchTable?.(someKey);
+  someTable?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
   const reported = rows.getChildAt(0)!.toArray() as BigInt64Array;
   const changedAt = new Float64Array(reported.length);
   await inSlices(eachUpTo(reported.length, (i) => (changedAt[i] = Number(reported[i]))));

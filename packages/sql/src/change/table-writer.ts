@@ -6,11 +6,11 @@ import { concatBatches, isKhonsuError, type MaybePromise } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
-  batchTableOf,
   eachKey,
   finish,
   HEAP_BYTES,
   type IndexDefinition,
+  internalsOf,
   keyIndexOf,
   keyNameOf,
   type Overwritten,
@@ -46,7 +46,7 @@ export class TableWriter {
     this.shape = shape;
     this.#snapshot = snapshot;
     this.#key = key;
-    this.#table = batchTableOf(snapshot.tx, key);
+    this.#table = internalsOf(snapshot.tx).batchTable?.(key);
   }
 
   /** The keys of rows, for a table that has a key. */

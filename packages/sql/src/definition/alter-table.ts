@@ -1,5 +1,5 @@
 /** Runs ALTER TABLE. */
-import { batchTableOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
@@ -102,7 +102,7 @@ export async function renameTable(
   const rows = metadata?.definition === undefined ? toRecordBatch((await tx.read(key))!) : undefined;
   const steps =
     rows === undefined
-      ? [() => batchTableOf(tx, key)!.rename(to)]
+      ? [() => internalsOf(tx).batchTable!(key).rename(to)]
       : [() => tx.delete(key), () => tx.write(to, rows)];
   await write([{ key }, { key: to }], () => atomically(tx, steps));
   written.add(key).add(to);

@@ -1,6 +1,6 @@
 /** Finds the table and the columns that a definition names. */
 import type { MaybePromise } from "@khonsu/core";
-import { batchTableOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { keyInOtherCase, similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
@@ -60,7 +60,7 @@ export function invalid(message: string): SqlError {
 /** Makes a duplicate in a new key or unique index fail the statement, unless the commit is part of that. */
 export function verify({ tx, isImplicit }: Snapshot, key: string): MaybePromise<unknown> {
   if (isImplicit) return undefined;
-  const table = batchTableOf(tx, key);
+  const table = internalsOf(tx).batchTable?.(key);
   return table === undefined ? tx.has(key) : table.verify();
 }
 

@@ -4,7 +4,7 @@
  */
 import type { AlterOptions, TableOptions } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { batchTableOf, isSamePartitioning, NO_RULES, SQL_DEFAULT } from "@khonsu/core/tables";
+import { internalsOf, isSamePartitioning, NO_RULES, SQL_DEFAULT } from "@khonsu/core/tables";
 import { batchFromColumns } from "../change/fitted.ts";
 import { atomically } from "../change/guarded-writes.ts";
 import { NO_KEY } from "../tables/catalog.ts";
@@ -26,7 +26,9 @@ export async function writeEdit(edit: TableEdit): Promise<void> {
   if (removals !== undefined) steps.push(() => tx.alterTable(key, removals));
   if (rows !== undefined)
     steps.push(() =>
-      definition === undefined ? tx.write(key, rows) : batchTableOf(tx, key)!.rewrite(rows, keyColumns!),
+      definition === undefined
+        ? tx.write(key, rows)
+        : internalsOf(tx).batchTable!(key).rewrite(rows, keyColumns!),
     );
   const additions = keyColumns && additionsOf(edit, keyColumns, rows !== undefined);
   if (additions !== undefined) steps.push(() => tx.defineTable(key, additions));

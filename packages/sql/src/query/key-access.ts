@@ -1,7 +1,7 @@
 /** Fetches the rows that a statement's conditions allow through the key or an index (SQ-4). */
 import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { batchTableOf, type IndexDefinition, keyIndexOf } from "@khonsu/core/tables";
+import { type IndexDefinition, internalsOf, keyIndexOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import type { Snapshot } from "../tables/snapshot.ts";
 import type { TableShape } from "../tables/table-shape.ts";
@@ -25,7 +25,7 @@ export async function fetchByKey(
 ): Promise<RecordBatch | undefined> {
   const { metadata, schemaOfRows: schema } = shape;
   if (plan.conditions.length === 0 || metadata?.keyColumn === undefined) return undefined;
-  const table = batchTableOf(tx, plan.tables[0]!.ref.key!)!;
+  const table = internalsOf(tx).batchTable!(plan.tables[0]!.ref.key!);
   const key = keyIndexOf(metadata.keyColumn);
   const indexes = [key, ...(metadata.definition?.indexes ?? [])];
   const runs = runsOf(plan, shape, plan.conditions, parameters);

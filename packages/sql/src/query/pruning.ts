@@ -1,6 +1,6 @@
 /** Finds the partitions that a statement needs, from its conditions or its new rows (SQ-21). */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { batchTableOf, type PartitionFilter, type PartitionLayout } from "@khonsu/core/tables";
+import { internalsOf, type PartitionFilter, type PartitionLayout } from "@khonsu/core/tables";
 import { SqlError } from "../sql-error.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import type { Condition } from "../text/conditions.ts";
@@ -28,7 +28,7 @@ export function expectPartition(
 ): void {
   for (const planned of plan.tables) {
     if (planned.metadata?.definition?.partitioning === undefined) continue;
-    const table = batchTableOf(tx, planned.ref.key!)!;
+    const table = internalsOf(tx).batchTable!(planned.ref.key!);
     if (table.isLocal) return;
     const { layout } = table;
     const conditions = planned.filters?.length ? planned.filters : firstNewRow(plan);

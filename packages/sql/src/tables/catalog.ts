@@ -1,7 +1,7 @@
 /** The list of tables, with their keys and rules. */
 import type { TableRules, TransactionContext } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
-import { batchTableOf, type IndexDefinition, keyIndexOf, NO_RULES, SEQUENCES } from "@khonsu/core/tables";
+import { type IndexDefinition, internalsOf, keyIndexOf, NO_RULES, SEQUENCES } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import { hasHiddenKey, visibleIndexes } from "./hidden-key.ts";
 import { summariesOf } from "./listing.ts";
@@ -42,7 +42,7 @@ export async function primaryKeyOf(
 ): Promise<readonly string[]> {
   if (hasHiddenKey(schema)) return [];
   if (indexes.length > 0) return indexes[0]!.on;
-  const table = batchTableOf(tx, key);
+  const table = internalsOf(tx).batchTable?.(key);
   const keyColumn = (await table?.metadata())?.keyColumn;
   if (keyColumn !== undefined) return keyIndexOf(keyColumn).on;
   const inferred = table?.defaultKey ?? "id";

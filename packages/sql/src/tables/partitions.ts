@@ -1,5 +1,5 @@
 /** The partitions of a table that a statement reads. Each is a table under its own key. */
-import { batchTableOf, type PartitionFilter, type PartitionLayout } from "@khonsu/core/tables";
+import { internalsOf, type PartitionFilter, type PartitionLayout } from "@khonsu/core/tables";
 import type { Snapshot } from "./snapshot.ts";
 
 export interface SelectedPartitions {
@@ -14,7 +14,7 @@ export function selectPartitions(
   key: string,
   within: PartitionFilter | undefined,
 ): SelectedPartitions | undefined {
-  const table = batchTableOf(tx, key);
+  const table = internalsOf(tx).batchTable?.(key);
   const layout = table?.layout;
   if (layout === undefined) return undefined;
   reads?.push({ key });
@@ -27,6 +27,6 @@ export function selectPartitions(
  * the same keys (PT-4). It takes no request, since the reads have brought the definitions.
  */
 export async function haveLayout({ tx }: Snapshot, { layout, keys }: SelectedPartitions): Promise<boolean> {
-  const all = await Promise.all(keys.map((key) => batchTableOf(tx, key)!.metadata()));
+  const all = await Promise.all(keys.map((key) => internalsOf(tx).batchTable!(key).metadata()));
   return all.every((metadata) => layout.fits(metadata?.definition));
 }

@@ -3,8 +3,8 @@ import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
-  batchTableOf,
   type IndexDefinition,
+  internalsOf,
   isInferredKey,
   keyIndexOf,
   type TableMetadata,
@@ -40,7 +40,7 @@ export function noteShapesRead(tx: TransactionContext): void {
 /** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
   snapshot.reads?.push(ref);
-  const table = ref.key === undefined ? undefined : batchTableOf(snapshot.tx, ref.key);
+  const table = ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(ref.key);
   const metadata = await table?.metadata();
   if (metadata !== undefined && snapshot.isImplicit !== true)
     seenTables.set(snapshot.tx, (seenTables.get(snapshot.tx) ?? new Map()).set(ref.key, table));

@@ -1,5 +1,5 @@
 /** How the rows and the CPU time of order entry divide among the nodes of a cluster. */
-import { type TableSummary, transferOf } from "@khonsu/core/tables";
+import { internalsOf, type TableSummary } from "@khonsu/core/tables";
 import { connectCluster } from "@khonsu/transport-connect";
 import type { NodeProcess } from "../../../../apps/node/src/launcher/node-process.ts";
 import { cpuSecondsOf } from "../cluster/cpu-time.ts";
@@ -44,7 +44,7 @@ export async function sharesOf(nodes: readonly NodeProcess[], runs: readonly Mea
 /** Each copy of a copied table counts. A shard has one replica here. */
 export async function rowsByNode(nodes: readonly NodeProcess[]): Promise<number[]> {
   await using client = await connectCluster({ addresses: nodes.map(({ address }) => address) });
-  const tables = await client.transact((tx) => transferOf(tx).listTables(), { consistency: "snapshot" });
+  const tables = await client.transact((tx) => internalsOf(tx).listTables!(), { consistency: "snapshot" });
   const { shards } = (await nodes[0]!.status())!;
   const rows = nodes.map(() => 0);
   for (const part of tables.flatMap<Pick<TableSummary, "key" | "rows">>(

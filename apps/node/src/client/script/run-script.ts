@@ -3,7 +3,7 @@
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { batchTableOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import type { LocationOf, TargetTable } from "@khonsu/files/internal";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/values";
@@ -254,5 +254,7 @@ function show({ line, verb }: ScriptStep, { key, rows }: Found, format: "json" |
 /** The key's columns, as the transaction sees them. */
 async function columnsNow(tx: TransactionContext, key: string): Promise<Schema | undefined> {
   const there = await tx.read(key);
-  return there && withDefaultsOf(there.schema, (await batchTableOf(tx, key)?.metadata())?.definition);
+  return (
+    there && withDefaultsOf(there.schema, (await internalsOf(tx).batchTable?.(key).metadata())?.definition)
+  );
 }

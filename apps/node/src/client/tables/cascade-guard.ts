@@ -1,6 +1,6 @@
 /** Keeps a load from deleting or detaching the rows that refer to its table, unless `--cascade` allows it. */
 import type { TransactionContext } from "@khonsu/core";
-import { type CascadeCount, ruledTransactionOf, verifyReferences } from "@khonsu/core/tables";
+import { type CascadeCount, internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { printable } from "@khonsu/files/printable";
 import { counted } from "../../counted.ts";
 import { CommandError } from "../../failure.ts";
@@ -20,7 +20,7 @@ export class CascadeGuard {
    * @throws CommandError `KHONSU_CASCADE_REFUSED`, which has to end the transaction
    */
   async run<T>(tx: TransactionContext, write: () => Promise<T>, reason?: string): Promise<T> {
-    const cascaded = await ruledTransactionOf(tx).withRules!((rules) => rules.countCascades());
+    const cascaded = await internalsOf(tx).withRules!((rules) => rules.countCascades());
     const result = await write();
     // This waits for the writes. It also reports a broken reference first, for which the flag is no help.
     await verifyReferences(tx);

@@ -5,11 +5,11 @@ import {
   columnsOfCondition,
   describePartitioning,
   describeTable,
+  internalsOf,
   type ListOptions,
   NO_RULES,
   SQL_DEFAULT,
   type TableSummary,
-  transferOf,
 } from "@khonsu/core/tables";
 import { batchOfRows, type PlainRow, parseSchema, typeText } from "@khonsu/files/values";
 import { type ConsistencyFlags, readingOptions } from "../../commands/flags/consistency-flags.ts";
@@ -139,5 +139,5 @@ async function rulesByColumn(
 }
 
 function list(store: StoreClient, options: ListOptions, flags: ConsistencyFlags): Promise<TableSummary[]> {
-  return store.transact((tx) => transferOf(tx).listTables(options), readingOptions(flags));
+  return store.transact((tx) => internalsOf(tx).listTables!(options), readingOptions(flags));
 }

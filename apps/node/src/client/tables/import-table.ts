@@ -1,6 +1,6 @@
 /** `khonsu import --table`: loads files and patterns as one table. */
 import { codeOf } from "@khonsu/core/errors";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { listFiles } from "@khonsu/files/internal";
 import { CommandError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
@@ -24,7 +24,7 @@ export async function runTableImport(
     const store = await open();
     try {
       const found = ifAbsent
-        ? await store.transact((tx) => transferOf(tx).listTables({ key }), { readOnly: true })
+        ? await store.transact((tx) => internalsOf(tx).listTables!({ key }), { readOnly: true })
         : [];
       if (found.length > 0) throw tableExists(key);
       return store;

@@ -6,12 +6,12 @@ import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import {
   applyTableChange,
-  batchTableOf,
   checkPartitionColumns,
   checkPartitionOptions,
   defineOf,
   definitionOf,
   emptyBatchOf,
+  internalsOf,
   isInferredKey,
   type LoadOptions,
   stageRows,
@@ -285,7 +285,11 @@ async function commit(store: StoreClient, checkedRows: CheckedRows): Promise<Loa
     if (adds !== undefined && how.primaryKey !== undefined)
       await tx.defineTable(key, tableOptions(how, await newColumns(tx, key, rows.schema))!);
     // The table may have got a rule since it was looked up.
-    if (options.mode === "replace" && !how.ifAbsent && hasRules(await batchTableOf(tx, key)!.metadata()))
+    if (
+      options.mode === "replace" &&
+      !how.ifAbsent &&
+      hasRules(await internalsOf(tx).batchTable!(key).metadata())
+    )
       throw wouldDropRules(key, "a new definition");
     const used = adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options;
     const writeRows = async () => rows.writeIn(tx, used);
@@ -326,7 +330,7 @@ function withPartitioning(
 
 /** Declaring the others again would make them optional or required, as they are in the file. */
 async function newColumns(tx: TransactionContext, key: string, schema: Schema): Promise<Schema> {
-  const stored = (await batchTableOf(tx, key)!.metadata())?.schema.names;
+  const stored = (await internalsOf(tx).batchTable!(key).metadata())?.schema.names;
   return stored === undefined ? schema : schema.select(schema.names.filter((name) => !stored.includes(name)));
 }
 
@@ -336,7 +340,7 @@ async function upsertKey(
   key: string,
   how: LoadHow,
 ): Promise<Pick<LoadOptions, "keyColumn">> {
-  const table = batchTableOf(tx, key)!;
+  const table = internalsOf(tx).batchTable!(key);
   const column = how.keyColumn ?? table.defaultKey;
   const metadata = await table.metadata();
   const usesOwnKey =

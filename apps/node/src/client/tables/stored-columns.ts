@@ -1,7 +1,7 @@
 /** Finds the columns that rows have to fit when they are written to a key. */
 import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
-import { transferOf } from "@khonsu/core/tables";
+import { internalsOf } from "@khonsu/core/tables";
 import { withDefaultsOf } from "@khonsu/files/values";
 import type { StoredTable } from "./target-table.ts";
 
@@ -16,7 +16,7 @@ export async function storedTable(
   key: string,
   adds: boolean,
 ): Promise<StoredTable | undefined> {
-  return (await transferOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY }))[0];
+  return (await internalsOf(tx).listTables!({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY }))[0];
 }
 
 /** The schema to convert rows to. */

@@ -3,7 +3,7 @@ import { listPartitions, missingPartitionsText, partitionedTables } from "@khons
 import type { ScanOptions, TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { contains } from "@khonsu/core/isolation";
-import { emptyBatchOf, type PartitionLayout, transferOf } from "@khonsu/core/tables";
+import { emptyBatchOf, internalsOf, type PartitionLayout } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
 
 /** The rows of an ordinary key, or where those of a partitioned table are. */
@@ -32,7 +32,7 @@ export async function* findTables(
   }))
     .filter(({ key }) => contains(range, key))
     .sort((a, b) => (a.key < b.key ? -1 : 1));
-  for await (const [key, rows, layout] of transferOf(tx).scanStored(options)) {
+  for await (const [key, rows, layout] of internalsOf(tx).scanStored!(options)) {
     while (unmarked.length > 0 && unmarked[0]!.key <= key) {
       const table = unmarked.shift()!;
       if (table.key !== key) yield table;

@@ -4,11 +4,10 @@ import { Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import {
   type BatchTable,
-  batchTableOf,
   type IndexDefinition,
+  internalsOf,
   keyIndexOf,
   type TableMetadata,
-  transferOf,
 } from "@khonsu/core/tables";
 import { batchOf, columnReaders, toText, typeText } from "@khonsu/files/values";
 import { keyAbsent } from "../../client/key-absent.ts";
@@ -35,7 +34,7 @@ const CELL_LENGTH_MAX = 1000;
 const UNKEYED_BYTES_MAX = 16 * 2 ** 20;
 
 export async function declaredTables(tx: TransactionContext, prefix: string): Promise<TablesView> {
-  const all = await transferOf(tx).listTables({ prefix, bytesMin: Number.POSITIVE_INFINITY });
+  const all = await internalsOf(tx).listTables!({ prefix, bytesMin: Number.POSITIVE_INFINITY });
   const tables = all.slice(0, TABLES_MAX).map(({ bytes, key, rows }) => ({ name: key, rows, bytes }));
   return { tables, omitted: all.length - tables.length };
 }
@@ -47,7 +46,7 @@ export async function declaredTables(tx: TransactionContext, prefix: string): Pr
 export async function pageOfRows(tx: TransactionContext, query: URLSearchParams): Promise<RowsView> {
   const name = query.get("table") ?? "";
   checkKey(name);
-  const table = batchTableOf(tx, name)!;
+  const table = internalsOf(tx).batchTable!(name);
   const metadata = await table.metadata();
   if (metadata === undefined) throw keyAbsent(name);
   const { definition, keyColumn, schema } = metadata;
@@ -98,7 +97,7 @@ function boundOf({ fields }: Schema, on: readonly string[], texts: readonly stri
 async function byPosition(tx: TransactionContext, key: string, query: URLSearchParams): Promise<Page> {
   const start = Number(query.get("after") ?? 0);
   if (!Number.isSafeInteger(start) || start < 0) throw invalid("after is not the number of a row");
-  if ((await transferOf(tx).listTables({ key, bytesMin: UNKEYED_BYTES_MAX })).length > 0)
+  if ((await internalsOf(tx).listTables!({ key, bytesMin: UNKEYED_BYTES_MAX })).length > 0)
     throw invalid("the table has no primary key, and is too large to be read whole. Use khonsu sql");
   const all = (await tx.read(key))!;
   const end = Math.min(all.numRows, start + PAGE_ROWS);

@@ -4,7 +4,7 @@
  */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { codeOf, messageOf } from "@khonsu/core/errors";
-import { declaredSchema, layoutOf, stageRows, transferOf, type UploadingStore } from "@khonsu/core/tables";
+import { declaredSchema, internalsOf, layoutOf, stageRows, type UploadingStore } from "@khonsu/core/tables";
 import { type BackupValue, skipValue, wholeValue } from "../backup-values.ts";
 import { lacksRows, type StoredHead } from "../partitioned-tables.ts";
 import type { RestoredStore } from "../restore-rules.ts";
@@ -94,7 +94,7 @@ async function planWithTarget(name: string, sources: readonly RowSource[], optio
 }
 
 async function storedHeads(store: RestoredStore, name: string): Promise<StoredHead[]> {
-  const [table] = await store.transact((tx) => transferOf(tx).listTables({ key: name }));
+  const [table] = await store.transact((tx) => internalsOf(tx).listTables!({ key: name }));
   if (table === undefined) return [];
   const { definition, partitions = [] } = table;
   return [table, ...partitions].map(({ key, schema }) => ({

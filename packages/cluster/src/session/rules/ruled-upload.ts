@@ -5,10 +5,10 @@
 import { KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
-  batchTableOf,
   CheckedBatches,
   conformGiven,
   encodeDefinition,
+  internalsOf,
   isGuarded,
   isSamePartitioning,
   LargestValues,
@@ -17,7 +17,6 @@ import {
   needsRules,
   omittedBy,
   RuledTable,
-  ruledTransactionOf,
   type TableDefinition,
   type TransactionRules,
 } from "@khonsu/core/tables";
@@ -55,7 +54,7 @@ export class CheckedUpload {
     transact: Transact,
   ): Promise<CheckedUpload | "in memory" | undefined> {
     if (mode === "replace") return undefined;
-    const metadata = await transact((tx) => batchTableOf(tx, key)!.metadata());
+    const metadata = await transact((tx) => internalsOf(tx).batchTable!(key).metadata());
     if (!needsRules(metadata, first)) return undefined;
     const table = RuledTable.of(key, metadata!.schema, metadata!.definition!);
     const { referrers } = table.rules;
@@ -72,7 +71,7 @@ export class CheckedUpload {
   async accept(batch: RecordBatch): Promise<RecordBatch> {
     const { table } = this.batches;
     const complete = (tx: TransactionContext) =>
-      ruledTransactionOf(tx).withRules!(async (keeper) => {
+      internalsOf(tx).withRules!(async (keeper) => {
         const rules = keeper as TransactionRules;
         requireSameRules(table.name, table, (await rules.store.metadata(table.name))?.definition);
         return await rules.complete(table, batch);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { optional, rowType, serial, type TransactionContext, uuid } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { batchTableOf, keyIndexOf, transferOf } from "@khonsu/core/tables";
+import { internalsOf, keyIndexOf } from "@khonsu/core/tables";
 import { type Cases, keysOf, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
 import { LEVELS } from "./families.ts";
@@ -244,9 +244,9 @@ export const PARTITION_CASES: Cases = {
         for await (const [key, rows] of tx.scan()) assert.equal(rows.numRows, key === "sales" ? 23 : 24);
         const { partitionBy, partitions, rowCount } = (await tx.describeTable("sales"))!;
         assert.deepEqual([partitionBy, partitions, rowCount], [["shop"], 4, 23]);
-        const [, listed] = await transferOf(tx).listTables();
+        const [, listed] = await internalsOf(tx).listTables!();
         assert.deepEqual([listed!.rows, listed!.partitions!.length], [23, 4]);
-        const batches = batchTableOf(tx, "sales")!;
+        const batches = internalsOf(tx).batchTable!("sales");
         const metadata = (await batches.metadata())!;
         const found = await batches.matching(metadata, keyIndexOf(metadata.keyColumn!), Sale.toBatch(SALES));
         assert.deepEqual(sorted(Sale.each([found])), SALES.slice(1));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { optional, rowType, serial, type TransactionContext, uuid } from "@khonsu/core";
 import { Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
-import { batchTableOf, finish, verifyReferences } from "@khonsu/core/tables";
+import { finish, internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import { codeOfCall, VIOLATED } from "./orders.ts";
 import { openShows, PlainTicket, Show, showsOf, ticketsOf, valuesIn } from "./shows.ts";
@@ -267,7 +267,7 @@ export const RULE_CASES: Cases = {
     });
     const shows = (...ids: number[]) => Show.toBatch(ids.map((id) => ({ id, title: "" })));
     await run(stores, async (tx) => {
-      const table = batchTableOf(tx, "shows")!;
+      const table = internalsOf(tx).batchTable!("shows");
       const control = {
         run: finish,
         apply: (_: unknown, write: () => Generator<void, void>) => finish(write()),

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { optional, rowType, serial, type TransactionContext, withDefault } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { batchTableOf, defineTables, verifyReferences } from "@khonsu/core/tables";
+import { defineTables, internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { interleave } from "../interleave.ts";
 import { type Cases, deleteAll, rejectsWith, run } from "../steps.ts";
 import type { SuiteStores } from "../store.ts";
@@ -174,8 +174,8 @@ export const RULE_CHANGE_CASES: Cases = {
       });
       await tx.alterTable("tickets", { dropIndexes: ["byShow"] });
     });
-    await run(stores, (tx) => batchTableOf(tx, "shows")!.rename("events"));
-    await run(stores, (tx) => batchTableOf(tx, "tickets")!.rename("seats"));
+    await run(stores, (tx) => internalsOf(tx).batchTable!("shows").rename("events"));
+    await run(stores, (tx) => internalsOf(tx).batchTable!("tickets").rename("seats"));
     const insert = (row: Record<string, number>) =>
       codeOfCall(() => run(stores, (tx) => tx.table("seats").insert(row)));
     assert.deepEqual(

@@ -1,0 +1,97 @@
+/**
+ * The members of a transaction that this project's packages use, and that its public types do not show.
+ *
+ * Their names must not change, because an app may bring its own copy of these packages and get the
+ * transactions of the node's. For the same reason they are found by name, and not by class or symbol.
+ */
+import type { RecordBatch } from "apache-arrow";
+import type { TableRules } from "../row-codec/rules.ts";
+import type { TableDefinition } from "../table/definition.ts";
+import type { MaybePromise } from "../transaction/promise.ts";
+import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
+import type { WriteWatch } from "../transaction/write-watch.ts";
+import type { BatchTable } from "./batch-table.ts";
+import type { RuleKeeper } from "./rule-keeper.ts";
+import type { ListOptions, StoredKey, TableSummary } from "./table-listing.ts";
+
+/**
+ * No member is optional. A class names those that it lacks in its `implements` clause, so that it does not
+ * compile if another one is renamed or missing.
+ *
+ * @internal
+ */
+export interface TransactionInternals {
+  /** Whether an operation waits for a response of the store. */
+  readonly isAwaitingStore: boolean;
+  /** Waits for the calls that were not awaited, as the commit does. */
+  finishOperations(): Promise<void> | undefined;
+  /** Calls `check` before each operation of the transaction, which fails if it throws. */
+  guardOperations(check: (() => void) | undefined): void;
+  /** Makes the calls of one write, and undoes them all if one fails (TB-7). */
+  atomically(steps: readonly (() => unknown)[]): MaybePromise<void>;
+  /** Removes a function that `onRollback` has registered. */
+  removeRollbackHook(hook: () => void): void;
+  /** Begins to note the transaction's writes. Undefined if the store does not keep them in a `WriteSet`. */
+  watchWrites(): WriteWatch | undefined;
+  /**
+   * Ends a step of the transaction (AP-11), once its operations have taken effect. The first call begins the
+   * first one.
+   *
+   * @throws KhonsuError `KHONSU_VERSION_MISMATCH` in a store whose commit checks the conditions of writes
+   */
+  nextStep(): Promise<void>;
+
+  /** A handle that reads and writes the rows of a table as batches. */
+  batchTable(key: string): BatchTable;
+  /** Like `scan`, but it does not read the partitions of a table in place of its marker. */
+  scanStored(options: ScanOptions): Iterable<StoredKey> | AsyncIterable<StoredKey>;
+  /** Lists tables in key order. Of those that the transaction has written it reads all rows. */
+  listTables(options?: ListOptions): MaybePromise<TableSummary[]>;
+  /** Replaces the rows and the definition (TB-2). Without a definition the table becomes undeclared. */
+  replaceTable(
+    key: string,
+    rows: RecordBatch,
+    definition: TableDefinition | undefined,
+    options?: WriteOptions,
+    isRestore?: boolean,
+  ): MaybePromise<void>;
+
+  /** Calls `use` after the earlier operations. Later ones wait for its result. */
+  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
+  /** Verifies the references that the writes so far have left open. */
+  verifyReferences(skipsDeferred: boolean): MaybePromise<void>;
+  /** The rules of a table, as far as they are known without a request. */
+  knownRules(key: string): TableRules | undefined;
+
+  /**
+   * Selects among the keys of the newest commit. Unlike a listing, it touches no value and counts as no read.
+   * Only a store that has all keys in its process offers it.
+   */
+  findKeys(isWanted: (key: string) => boolean): string[];
+  /**
+   * Makes the transaction read the copies beside a partition (PT-7). Only a cluster offers it.
+   *
+   * @param onLeave is called in place of any later read or write in another shard
+   */
+  routeTo(partition: string, onLeave?: () => never): void;
+}
+
+/**
+ * The transaction of another project's store, or of a call in a batch, may lack any member. Code that gets
+ * only transactions of an embedded store or a cluster asserts the member that it needs.
+ *
+ * @internal
+ */
+export function internalsOf(tx: TransactionContext): Partial<TransactionInternals> {
+  return tx as Partial<TransactionInternals>;
+}
+
+/**
+ * Verifies the references of the writes so far, as the commit would. A failure leaves the writes in place.
+ *
+ * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
+ * @internal
+ */
+export function verifyReferences(tx: TransactionContext, { skipsDeferred = false } = {}): MaybePromise<void> {
+  return internalsOf(tx).verifyReferences?.(skipsDeferred);
+}
