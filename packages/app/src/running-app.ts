@@ -20,7 +20,7 @@ import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "
 import type { Supervisor } from "./execution/supervisor.ts";
 import { frozenUser } from "./frozen-user.ts";
 import { JobSteps } from "./jobs/job-steps.ts";
-import { type JobScope, jobNamesOf } from "./jobs/job-writer.ts";
+import { type JobScope, jobNamesOf, jobWritersOf } from "./jobs/job-writer.ts";
 import { runDueJobs, StoreJobs } from "./jobs/store-jobs.ts";
 import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
@@ -106,7 +106,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   readonly #routes: OutcomeRoutes;
   readonly #confirmations: Confirmations;
   readonly #queues = new Map<string, MutationQueue>();
-  #jobScope: JobScope;
+  #jobsIn: Call["jobs"];
   /** Undefined on a node, and in the manual mode. */
   #jobs: StoreJobs | undefined = undefined;
   /** When idle queues were last dropped, by the runtime's clock. */
@@ -126,14 +126,15 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
     this.#alone = new AloneRunner(store, environment);
     this.#routes = routes;
     this.#confirmations = new Confirmations(store, environment);
-    this.#jobScope = {
+    const jobScope: JobScope = {
       app,
       names: jobNamesOf(app),
       environment,
       now: environment.wallClock,
       onAdded: undefined,
     };
-    this.jobSteps = new JobSteps(app, store, this.#jobScope, (call) => {
+    this.#jobsIn = jobWritersOf(jobScope);
+    this.jobSteps = new JobSteps(app, store, jobScope, (call) => {
       const { route } = call.definition;
       return this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(route).add(call, route);
     });
@@ -141,9 +142,10 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
 
   /** An app without a function that can be a job does not look for any. @internal */
   startJobs(): void {
-    if (this.#jobScope.names.size === 0) return;
+    const { scope } = this.jobSteps;
+    if (scope.names.size === 0) return;
     this.#jobs = new StoreJobs(this.jobSteps);
-    this.#jobScope = { ...this.#jobScope, onAdded: this.#jobs.onAdded };
+    this.#jobsIn = jobWritersOf({ ...scope, onAdded: this.#jobs.onAdded });
   }
 
   /**
@@ -283,7 +285,7 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
         name,
         definition,
         tables: this.#app.tables,
-        jobs: definition.kind === "query" ? undefined : this.#jobScope,
+        jobs: definition.kind === "query" ? undefined : this.#jobsIn,
         isJob: false,
         args: request.args,
         user,

@@ -2,7 +2,6 @@
 import type { TransactionContext } from "@khonsu/core";
 import { internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { tablesIn } from "../definition.ts";
-import { JobWriter } from "../jobs/job-writer.ts";
 import type { Environment } from "../options.ts";
 import { resultReply } from "../reply.ts";
 import { type Call, withinLimit } from "./call.ts";
@@ -67,7 +66,7 @@ export class BodyRun implements AppCode {
     try {
       const taken = call.takeArguments();
       const args = taken instanceof Promise ? await taken : taken;
-      const jobs = call.jobs && new JobWriter(call.jobs, tx, call.definition.route, call.args);
+      const jobs = call.jobs?.(tx, call);
       const context = { tables: tablesIn(tx, call.tables), tx, user: call.user, jobs };
       const result = await call.definition.run(context, args);
       // An orphan fails this call, and not the commit that it shares with others (TB-22).

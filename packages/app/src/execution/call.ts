@@ -1,9 +1,9 @@
 /** A call that has been admitted: how its body runs, and which reply each way of ending gets. */
-import { isKhonsuError, type MaybePromise, type Store } from "@khonsu/core";
+import { isKhonsuError, type MaybePromise, type Store, type TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import type { AppFunction, TableTypes } from "../definition.ts";
 import { isAppError } from "../errors.ts";
-import type { JobScope } from "../jobs/job-writer.ts";
+import type { Jobs } from "../jobs/jobs.ts";
 import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { errorReply, refusal } from "../reply.ts";
@@ -26,8 +26,8 @@ export const BATCH_RETRIES = 10;
 export interface Call extends CallIdentity {
   readonly definition: AppFunction;
   readonly tables: TableTypes;
-  /** Undefined for a query. */
-  readonly jobs: JobScope | undefined;
+  /** Makes the `jobs` of one run of the body. Undefined for a query. */
+  readonly jobs: ((tx: TransactionContext, call: Call) => Jobs) | undefined;
   /** Whether it is a step of a job, which gives way to the calls of clients (AP-43). */
   readonly isJob: boolean;
   /** As JSON, for the placeholders in the route. */

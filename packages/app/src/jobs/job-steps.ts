@@ -20,7 +20,7 @@ import {
   jobTable,
   STATE,
 } from "./job-table.ts";
-import { isJobTarget, type JobScope } from "./job-writer.ts";
+import { isJobTarget, type JobScope, jobWritersOf } from "./job-writer.ts";
 import { type ActionOutcome, ATTEMPTS_DEFAULT } from "./jobs.ts";
 import { nextRun } from "./recurring.ts";
 
@@ -244,7 +244,7 @@ class JobRun {
       name: job.function,
       definition: { kind: "mutation", access: "internal", route, args: undefined, run },
       tables: this.#steps.app.tables,
-      jobs: { ...this.#steps.scope, now, onAdded },
+      jobs: jobWritersOf({ ...this.#steps.scope, now, onAdded }),
       isJob: true,
       args: undefined,
       user: undefined,

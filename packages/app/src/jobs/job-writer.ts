@@ -5,6 +5,7 @@ import { isDate } from "@khonsu/core/platform";
 import { validArguments } from "../admission.ts";
 import { type AppFunction, checkRoute } from "../definition.ts";
 import type { RoutedApp } from "../deployment/partition-routes.ts";
+import type { Call } from "../execution/call.ts";
 import { toJson } from "../json.ts";
 import type { Environment } from "../options.ts";
 import { hasPlaceholders, isPartitionRoute, routeFor } from "../route.ts";
@@ -35,8 +36,12 @@ export function jobNamesOf({ defined }: RoutedApp): Map<AppFunction, string> {
   );
 }
 
+export function jobWritersOf(scope: JobScope): NonNullable<Call["jobs"]> {
+  return (tx, { definition, args }) => new JobWriter(scope, tx, definition.route, args);
+}
+
 /** It uses no `await`, so on an embedded store a mistake is thrown even if the body does not await it. */
-export class JobWriter implements Jobs {
+class JobWriter implements Jobs {
   readonly #scope: JobScope;
   readonly #tx: TransactionContext;
   readonly #route: string;
