@@ -1,13 +1,13 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
-import type { Environment } from "../options.ts";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
 import { isPartitionRoute } from "../route.ts";
 import { BatchTime } from "./batch-time.ts";
 import { batchedTransaction } from "./batched-transaction.ts";
 import { type Call, failureReply } from "./call.ts";
 import { type CallEnd, CallScope } from "./call-scope.ts";
+import type { Environment } from "./environment.ts";
 import { BatchOutcomes, type OpenWindows } from "./outcome-log.ts";
 import type { OutcomeLogs } from "./outcome-logs.ts";
 import { StuckError } from "./stuck-calls.ts";

@@ -2,10 +2,10 @@
 import type { TransactionContext } from "@khonsu/core";
 import { internalsOf, verifyReferences } from "@khonsu/core/tables";
 import { tablesIn } from "../definition.ts";
-import type { Environment } from "../options.ts";
 import { resultReply } from "../reply.ts";
 import { type Call, withinLimit } from "./call.ts";
 import { Deadline } from "./deadline.ts";
+import type { Environment } from "./environment.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { type AppCode, inOwnJob } from "./supervisor.ts";
 

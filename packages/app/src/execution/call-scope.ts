@@ -4,9 +4,9 @@
  * handles are revoked, so that nothing of it reaches the calls after it.
  */
 import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
-import type { Environment } from "../options.ts";
 import { type BodyListener, BodyRun } from "./body-run.ts";
 import type { Call } from "./call.ts";
+import type { Environment } from "./environment.ts";
 import { StuckError } from "./stuck-calls.ts";
 
 export type CallEnd =

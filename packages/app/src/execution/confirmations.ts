@@ -3,8 +3,8 @@
  * whose confirmation is lost or forgotten stays until it expires.
  */
 import type { TransactionContext } from "@khonsu/core";
-import type { Environment } from "../options.ts";
 import { type AppStore, SERIALIZABLE } from "./call.ts";
+import type { Environment } from "./environment.ts";
 import { dropReply, type OutcomeKey, outcomeTableName } from "./outcomes.ts";
 
 const AWAITED_MAX = 10_000;

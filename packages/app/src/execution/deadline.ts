@@ -2,7 +2,7 @@
  * AP-27: the operations of a body check its deadline. A loop of reads that the store serves at once never
  * lets a timer fire, so the timeout of its transaction would not end it.
  */
-import type { Environment } from "../options.ts";
+import type { Environment } from "./environment.ts";
 import type { CallIdentity, StuckError } from "./stuck-calls.ts";
 
 /** The clock is read once in so many checks. An operation makes two or three. */

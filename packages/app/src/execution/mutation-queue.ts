@@ -5,7 +5,6 @@
  * batch can end (AP-6).
  */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import type { Environment } from "../options.ts";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
@@ -20,6 +19,7 @@ import {
   SERIALIZABLE,
   UNAVAILABLE,
 } from "./call.ts";
+import type { Environment } from "./environment.ts";
 import { OpenBatch, type PreviousBatch } from "./open-batch.ts";
 import { OutcomeLogs } from "./outcome-logs.ts";
 

@@ -7,7 +7,7 @@
  * absent, and a chunk that has the hash of one of its calls.
  */
 import type { MaybePromise, TransactionContext } from "@khonsu/core";
-import type { Environment } from "../options.ts";
+import type { Environment } from "./environment.ts";
 import {
   expiredReply,
   INLINE_LENGTH_MAX,

@@ -1,7 +1,7 @@
 /** The outcome logs of the routes that share a queue, and the removal of their expired rows (AP-8). */
 import { timeOfId } from "../call-id.ts";
-import type { Environment } from "../options.ts";
 import { type AppStore, BATCH_RETRIES, SERIALIZABLE } from "./call.ts";
+import type { Environment } from "./environment.ts";
 import { OutcomeLog } from "./outcome-log.ts";
 import { type OutcomeKey, removeOutcomes, windowAt } from "./outcomes.ts";
 

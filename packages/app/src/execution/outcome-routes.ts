@@ -10,8 +10,8 @@
 import { type MaybePromise, rowType, type TransactionContext } from "@khonsu/core";
 import { Float64, Utf8 } from "@khonsu/core/apache-arrow";
 import type { App } from "../definition.ts";
-import type { Environment } from "../options.ts";
 import { type AppStore, SERIALIZABLE } from "./call.ts";
+import type { Environment } from "./environment.ts";
 
 const ROUTES = "khonsu.routes.v1";
 /** Keys are placed by their prefixes, so some of this many are likely to be in a shard that serves. */

@@ -3,9 +3,9 @@ import { validArguments } from "../admission.ts";
 import type { AppFunction } from "../definition.ts";
 import { CallError, isAppError } from "../errors.ts";
 import { failureReply, withinLimit } from "../execution/call.ts";
+import type { Environment } from "../execution/environment.ts";
 import { StuckError } from "../execution/stuck-calls.ts";
 import { type AppCode, inOwnJob } from "../execution/supervisor.ts";
-import type { Environment } from "../options.ts";
 import { errorReply, resultReply } from "../reply.ts";
 import type { Job } from "./job-table.ts";
 

@@ -8,7 +8,7 @@ import { validArguments } from "../admission.ts";
 import type { App, AppFunction, MutationContext, TableTypes } from "../definition.ts";
 import { type AppError, CallError, isAppError } from "../errors.ts";
 import type { AppStore, Call } from "../execution/call.ts";
-import type { Environment } from "../options.ts";
+import type { Environment } from "../execution/environment.ts";
 import { errorCodeOf, refusal, resultOf, resultReply } from "../reply.ts";
 import { attemptAction } from "./action-attempt.ts";
 import {

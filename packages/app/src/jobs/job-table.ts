@@ -14,7 +14,7 @@ import {
 import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { internalsOf, PARTITION_PREFIX, type TableSummary } from "@khonsu/core/tables";
 import { idPrefixAt } from "../call-id.ts";
-import type { Environment } from "../options.ts";
+import type { Environment } from "../execution/environment.ts";
 import { routeOfTable, tableOfRoute } from "../route.ts";
 
 const JobRow = rowType(

@@ -1,7 +1,7 @@
 /** AP-40: a mutation with `everyMs` has one row, on its route, whose due time moves on with each run. */
 import type { TransactionContext } from "@khonsu/core";
 import type { App } from "../definition.ts";
-import type { Environment } from "../options.ts";
+import type { Environment } from "../execution/environment.ts";
 import { createJobTable, jobTable, MARKER_SLOT, newJobId, recurringSlot, STATE } from "./job-table.ts";
 
 /** A row that is less far ahead is left alone, or a node with a slow clock would repeat its last run. */

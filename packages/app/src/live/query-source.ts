@@ -1,7 +1,7 @@
 /** A version of an app on its store, as its subscriptions see it. */
 import type { App } from "../definition.ts";
 import type { AppStore } from "../execution/call.ts";
-import type { Environment } from "../options.ts";
+import type { Environment } from "../execution/environment.ts";
 
 export class QuerySource {
   readonly app: App;

@@ -2,7 +2,7 @@
  * AP-23: a call that runs alone keeps its position for as long as the store takes, such as during an
  * election. Only the time in which its body waits for a promise of its own is limited.
  */
-import type { Environment } from "../options.ts";
+import type { Environment } from "../execution/environment.ts";
 import type { Position } from "./position.ts";
 
 /** A promise does not tell what it waits for, so the call is observed this often per `holdMs`. */
