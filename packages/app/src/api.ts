@@ -1,11 +1,11 @@
 /** The object through which a program calls an app. Its type is derived from the app's, as a whole. */
 import type { Page } from "@khonsu/core";
-import { startWithCodec, WaitingCalls } from "./arrow/waiting.ts";
 import { toJson } from "./json.ts";
-import { type PagedRows, PageList, type PageRange, type PageSubscription } from "./live/page-list.ts";
-import { type QueryState, watchParts } from "./live/query-state.ts";
-import type { Watch } from "./live/watch.ts";
 import { resultOf } from "./reply.ts";
+import { startWithCodec, WaitingCalls } from "./waiting-for-arrow.ts";
+import { type PagedRows, PageList, type PageRange, type PageSubscription } from "./watch/page-list.ts";
+import { type QueryState, watchParts } from "./watch/query-state.ts";
+import type { Watch } from "./watch/watch.ts";
 
 /** The part of an app's type that callers need. */
 export interface AppType {

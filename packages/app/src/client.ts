@@ -5,5 +5,5 @@ export { type ConnectAppOptions, type ConnectedApp, connectApp } from "./connect
 export type { AppSocket } from "./connection/link.ts";
 export type { TokenSource } from "./connection/tokens.ts";
 export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";
-export type { PagedRows, PageRange, PageSubscription } from "./live/page-list.ts";
-export type { QueryState } from "./live/query-state.ts";
+export type { PagedRows, PageRange, PageSubscription } from "./watch/page-list.ts";
+export type { QueryState } from "./watch/query-state.ts";

@@ -11,7 +11,7 @@ import {
 } from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
-import { ACTION_TIMEOUT_DEFAULT_MS, type ActionContext, type ActionOutcome, type Jobs } from "./jobs/jobs.ts";
+import { ACTION_TIMEOUT_DEFAULT_MS, type ActionContext, type ActionOutcome, type Jobs } from "./job-api.ts";
 import { beginLifetime, type Hold } from "./lifetime.ts";
 import { hasPlaceholders, isPartitionRoute, partsOfRoute, ROUTE_LENGTH_MAX } from "./route.ts";
 

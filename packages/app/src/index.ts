@@ -3,7 +3,6 @@
  * `running-app.ts` serves it. docs/internals/spec/functions.md has the invariants.
  */
 
-export type { Caller } from "./admission.ts";
 export type { Api, AppType } from "./api.ts";
 export {
   type Access,
@@ -29,6 +28,7 @@ export {
   type User,
 } from "./definition.ts";
 export { AppError, CallError, type CallErrorCode, isAppError } from "./errors.ts";
+export type { Caller } from "./execution/admission.ts";
 export type { AppStore } from "./execution/call.ts";
 export type {
   ActionContext,
@@ -37,6 +37,6 @@ export type {
   JobRouteOptions,
   Jobs,
   JobTarget,
-} from "./jobs/jobs.ts";
+} from "./job-api.ts";
 export type { AppEvent, AppLimits, StartAppOptions } from "./options.ts";
 export { type CallRequest, type RunningApp, startApp } from "./running-app.ts";

@@ -12,6 +12,7 @@ export {
   PART_SEPARATOR,
   SOCKET_PATH,
 } from "./connection/protocol.ts";
+export { Resender } from "./connection/resend.ts";
 export { isApp } from "./definition.ts";
 export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
 export type { AppCode, Supervisor } from "./execution/supervisor.ts";
@@ -23,11 +24,10 @@ export { type FollowLedKeys, ShardJobs } from "./jobs/shard-jobs.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";
 export { ClientSubscriptions, type RoundSink } from "./live/client-subscriptions.ts";
 export type { QuerySource } from "./live/query-source.ts";
-export type { WatchListener, WatchRequest } from "./live/watch.ts";
 export type { Attempt, AttemptListener, Connection } from "./open-call.ts";
 export { ClientOrder } from "./order/client-order.ts";
 export type { Position } from "./order/position.ts";
 export { errorCodeOf, errorReply, mayBeResent, OUT_OF_ORDER, refusal } from "./reply.ts";
-export { Resender } from "./resend.ts";
 export { describeRoute, routeFor } from "./route.ts";
 export { deployApp } from "./running-app.ts";
+export type { WatchListener, WatchRequest } from "./watch/watch.ts";

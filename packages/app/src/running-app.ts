@@ -2,15 +2,14 @@
 
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import { PARTITION_PREFIX, partitionNameOf } from "@khonsu/core/tables";
-import { type Caller, checkAccess, validArguments } from "./admission.ts";
 import { type Api, apiOf } from "./api.ts";
 import * as codec from "./arrow/codec.ts";
 import { provideCodec } from "./arrow/on-demand.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
-import type { RoutedApp } from "./deployment/partition-routes.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
+import { type Caller, checkAccess, validArguments } from "./execution/admission.ts";
 import { AloneRunner } from "./execution/alone.ts";
 import { type AppStore, type Call, failureReply, UNAVAILABLE } from "./execution/call.ts";
 import { Confirmations } from "./execution/confirmations.ts";
@@ -27,6 +26,7 @@ import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
 import type { StartAppOptions } from "./options.ts";
 import type { Position } from "./order/position.ts";
+import type { RoutedApp } from "./partition-routes.ts";
 import { errorCodeOf, errorReply, refusal } from "./reply.ts";
 import { routeFor } from "./route.ts";
 

@@ -4,10 +4,10 @@ import { Utf8 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import { newCallId } from "../src/call-id.ts";
 import { overHttp } from "../src/connection/http-connection.ts";
+import { Resender } from "../src/connection/resend.ts";
 import { type Caller, type RunningApp, startApp } from "../src/index.ts";
 import type { Attempt } from "../src/open-call.ts";
 import { errorCodeOf, refusal, resultOf } from "../src/reply.ts";
-import { Resender } from "../src/resend.ts";
 import { add, type Body, bank } from "./bank.ts";
 import { embedded, resultsOf, STORES, start, wallClockOf } from "./stores.ts";
 

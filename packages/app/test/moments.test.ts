@@ -5,8 +5,8 @@ import { z } from "zod";
 import { Prng } from "../../testkit/src/simulator/prng.ts";
 import { app } from "../src/index.ts";
 import { LocalChannel } from "../src/live/local-channel.ts";
-import { PageList } from "../src/live/page-list.ts";
-import type { Watch } from "../src/live/watch.ts";
+import { PageList } from "../src/watch/page-list.ts";
+import type { Watch } from "../src/watch/watch.ts";
 import { Account, add, type Body, bank } from "./bank.ts";
 import { embedded, STORES, start, type TestStore } from "./stores.ts";
 

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import type { TokenSource } from "../src/client.ts";
 import { OTHER_USER } from "../src/connection/protocol.ts";
-import { watchParts } from "../src/live/query-state.ts";
 import { refusal } from "../src/reply.ts";
+import { watchParts } from "../src/watch/query-state.ts";
 import { fakeNodes, tokenOf } from "./fake-node.ts";
 
 async function open(token?: TokenSource, addresses?: string[]) {

@@ -52,7 +52,7 @@ const underFaults: readonly Mutant[] = [
   {
     name: "ap-10-new-id-in-doubt",
     description: "A client takes a new id although an attempt may have been applied.",
-    file: app("resend.ts"),
+    file: app("connection/resend.ts"),
     search: "if (call.mayBeApplied) return false;",
     replace: "call.doubt = undefined;",
   },

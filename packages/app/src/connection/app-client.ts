@@ -1,12 +1,12 @@
 /** The client behind `connectApp`. It sends each call over the link to a node, and again if that fails. */
 import type { Channel, ChannelCall, Effects } from "../api.ts";
-import type { Watch } from "../live/watch.ts";
 import type { Connection, OpenCall } from "../open-call.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
-import { CLOSED, Resender, type ResenderOptions } from "../resend.ts";
+import type { Watch } from "../watch/watch.ts";
 import { ClientWatches } from "./client-watches.ts";
 import { Link, type LinkOptions, unreachable } from "./link.ts";
 import { ARGUMENT_BYTES_MAX, isLargerThan } from "./protocol.ts";
+import { CLOSED, Resender, type ResenderOptions } from "./resend.ts";
 import { type TokenSource, Tokens } from "./tokens.ts";
 
 export interface AppClientOptions extends ResenderOptions, LinkOptions {

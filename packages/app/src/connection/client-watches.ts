@@ -6,9 +6,9 @@
 
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { withinCatchUpTime } from "../live/catch-up-time.ts";
-import type { WatchHandle, WatchListener, WatchRequest } from "../live/watch.ts";
 import { errorCodeOf, refusal } from "../reply.ts";
+import { withinCatchUpTime } from "../watch/catch-up-time.ts";
+import type { WatchHandle, WatchListener, WatchRequest } from "../watch/watch.ts";
 import { type BackoffLimits, backoffMs } from "./backoff.ts";
 import { HeldItems } from "./held-items.ts";
 import type { Link, LinkWatcher } from "./link.ts";

@@ -1,9 +1,9 @@
 /** A client's WebSocket to one node. It does not reconnect: the client replaces a link that has ended. */
 import type { Runtime } from "@khonsu/core";
-import { WaitingMessages } from "../arrow/waiting.ts";
-import type { WatchRequest } from "../live/watch.ts";
 import type { Attempt, AttemptListener, Connection } from "../open-call.ts";
 import { errorCodeOf, OUT_OF_ORDER, refusal } from "../reply.ts";
+import { WaitingMessages } from "../waiting-for-arrow.ts";
+import type { WatchRequest } from "../watch/watch.ts";
 import type { HandshakeCheck } from "./handshake-check.ts";
 import {
   Fields,

@@ -12,9 +12,9 @@ import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
 import { prepareOutcomes } from "../execution/outcomes.ts";
 import { addRecurringJobs } from "../jobs/recurring.ts";
+import { type RoutedApp, routeApp } from "../partition-routes.ts";
 import { hasPlaceholders } from "../route.ts";
 import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declarations.ts";
-import { type RoutedApp, routeApp } from "./partition-routes.ts";
 import { runMigration } from "./run-migration.ts";
 
 export interface DeploymentControl {

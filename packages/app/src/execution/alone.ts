@@ -2,7 +2,6 @@
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
 import { isAppError } from "../errors.ts";
-import { holdPosition } from "../order/hold-position.ts";
 import { refusal } from "../reply.ts";
 import { isPartitionRoute, routeFor } from "../route.ts";
 import { runBody } from "./body-run.ts";
@@ -18,6 +17,7 @@ import {
   UNAVAILABLE,
 } from "./call.ts";
 import type { Environment } from "./environment.ts";
+import { holdPosition } from "./hold-position.ts";
 import {
   expiredReply,
   type OutcomeKey,

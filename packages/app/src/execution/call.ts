@@ -3,7 +3,7 @@ import { isKhonsuError, type MaybePromise, type Store, type TransactionContext }
 import { codeOf } from "@khonsu/core/errors";
 import type { AppFunction, TableTypes } from "../definition.ts";
 import { isAppError } from "../errors.ts";
-import type { Jobs } from "../jobs/jobs.ts";
+import type { Jobs } from "../job-api.ts";
 import type { Position } from "../order/position.ts";
 import { errorReply, refusal } from "../reply.ts";
 import type { Environment } from "./environment.ts";

@@ -9,10 +9,10 @@
  */
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Utf8 } from "@khonsu/core/apache-arrow";
-import type { Caller } from "../admission.ts";
 import { idPrefixAt } from "../call-id.ts";
 import { refusal } from "../reply.ts";
 import { tableOfRoute } from "../route.ts";
+import type { Caller } from "./admission.ts";
 
 const OutcomeRow = rowType({ key: new Utf8(), value: new Utf8() }, { key: "key" });
 /** Sorts after all windows. */

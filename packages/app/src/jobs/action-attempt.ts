@@ -1,7 +1,7 @@
 /** One call of an action's `run`, under its timeout and the node's supervisor. It uses no transaction. */
-import { validArguments } from "../admission.ts";
 import type { AppFunction } from "../definition.ts";
 import { CallError, isAppError } from "../errors.ts";
+import { validArguments } from "../execution/admission.ts";
 import { failureReply, withinLimit } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
 import { StuckError } from "../execution/stuck-calls.ts";

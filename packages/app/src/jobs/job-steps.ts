@@ -4,11 +4,12 @@
  * and so do a run and a `cancel`.
  */
 import { messageOf } from "@khonsu/core/errors";
-import { validArguments } from "../admission.ts";
 import type { App, AppFunction, MutationContext, TableTypes } from "../definition.ts";
 import { type AppError, CallError, isAppError } from "../errors.ts";
+import { validArguments } from "../execution/admission.ts";
 import type { AppStore, Call } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
+import { type ActionOutcome, ATTEMPTS_DEFAULT } from "../job-api.ts";
 import { errorCodeOf, refusal, resultOf, resultReply } from "../reply.ts";
 import { attemptAction } from "./action-attempt.ts";
 import {
@@ -21,7 +22,6 @@ import {
   STATE,
 } from "./job-table.ts";
 import { isJobTarget, type JobScope, jobWritersOf } from "./job-writer.ts";
-import { type ActionOutcome, ATTEMPTS_DEFAULT } from "./jobs.ts";
 import { nextRun } from "./recurring.ts";
 
 const SECOND_MS = 1000;

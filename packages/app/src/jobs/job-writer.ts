@@ -2,15 +2,15 @@
 import type { MaybePromise, TransactionContext } from "@khonsu/core";
 import { andThen } from "@khonsu/core/internal";
 import { isDate } from "@khonsu/core/platform";
-import { validArguments } from "../admission.ts";
 import { type AppFunction, checkRoute } from "../definition.ts";
-import type { RoutedApp } from "../deployment/partition-routes.ts";
+import { validArguments } from "../execution/admission.ts";
 import type { Call } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
+import type { JobOptions, JobRouteOptions, Jobs, JobTarget } from "../job-api.ts";
 import { toJson } from "../json.ts";
+import type { RoutedApp } from "../partition-routes.ts";
 import { hasPlaceholders, isPartitionRoute, routeFor } from "../route.ts";
 import { createJobTable, jobTable, keyedSlot, MARKER_SLOT, newJobId, STATE } from "./job-table.ts";
-import type { JobOptions, JobRouteOptions, Jobs, JobTarget } from "./jobs.ts";
 
 const KEY_LENGTH_MAX = 256;
 

@@ -4,7 +4,7 @@
  * therefore take turns, and the reply to a mutation is sent together with the first results that include it.
  */
 import type { Runtime } from "@khonsu/core";
-import { CATCH_UP_MS } from "./catch-up-time.ts";
+import { CATCH_UP_MS } from "../watch/catch-up-time.ts";
 
 export interface MutationListener {
   /**

@@ -3,11 +3,11 @@
  * carries the replies to the mutations that it is the first to include (AP-19).
  */
 import type { Runtime } from "@khonsu/core";
-import { withinCatchUpTime } from "./catch-up-time.ts";
+import { withinCatchUpTime } from "../watch/catch-up-time.ts";
+import type { WatchListener } from "../watch/watch.ts";
 import { ClientMutations, type Rounds } from "./client-mutations.ts";
 import { findMoment, RERUN_MS } from "./one-moment.ts";
 import { Subscription, type SubscriptionTarget } from "./subscription.ts";
-import type { WatchListener } from "./watch.ts";
 
 /** The client's side. */
 export interface RoundSink {

@@ -1,12 +1,12 @@
 /** The functions of an app for a caller in the same process. Values are copied as over a network. */
-import type { Caller } from "../admission.ts";
 import type { Channel, ChannelCall, Effects } from "../api.ts";
+import type { Caller } from "../execution/admission.ts";
 import { ClientOrder } from "../order/client-order.ts";
 import type { Position } from "../order/position.ts";
 import { routeFor } from "../route.ts";
+import type { Watch } from "../watch/watch.ts";
 import { ClientSubscriptions } from "./client-subscriptions.ts";
 import type { QuerySource } from "./query-source.ts";
-import type { Watch } from "./watch.ts";
 
 /** What a channel needs of a `RunningApp`. */
 interface RunningApp {

@@ -4,15 +4,15 @@
  */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
-import { type Caller, checkAccess, validArguments } from "../admission.ts";
 import { CallError } from "../errors.ts";
+import { type Caller, checkAccess, validArguments } from "../execution/admission.ts";
 import { runBody } from "../execution/body-run.ts";
 import { type Call, failureReply, isOutage, UNAVAILABLE } from "../execution/call.ts";
 import { StuckError } from "../execution/stuck-calls.ts";
 import { isolate } from "../execution/supervisor.ts";
 import { errorReply } from "../reply.ts";
+import type { WatchListener, WatchRequest } from "../watch/watch.ts";
 import type { QuerySource } from "./query-source.ts";
-import type { WatchListener, WatchRequest } from "./watch.ts";
 
 export interface QueryResult {
   readonly replies: readonly string[];

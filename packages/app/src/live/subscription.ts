@@ -2,12 +2,12 @@
  * A query function that one caller follows, across versions of the app and renewed tokens. It holds its
  * newest result. The client's other subscriptions decide with it when it runs, and when that result is sent.
  */
-import type { Caller } from "../admission.ts";
+import type { Caller } from "../execution/admission.ts";
 import { UNAVAILABLE } from "../execution/call.ts";
+import { abbreviated } from "../watch/shared-start.ts";
+import type { WatchListener, WatchRequest } from "../watch/watch.ts";
 import { type QueryResult, QueryRun } from "./query-run.ts";
 import type { QuerySource } from "./query-source.ts";
-import { abbreviated } from "./shared-start.ts";
-import type { WatchListener, WatchRequest } from "./watch.ts";
 
 export interface SubscriptionTarget {
   readonly source: QuerySource;

@@ -4,8 +4,8 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
-import { type App, partitionColumnsOf } from "../definition.ts";
-import { partsOfRoute, withPartitionCount } from "../route.ts";
+import { type App, partitionColumnsOf } from "./definition.ts";
+import { partsOfRoute, withPartitionCount } from "./route.ts";
 
 /** An app whose functions have their routes in the stored form. */
 export interface RoutedApp extends App {

@@ -1,6 +1,6 @@
 /** The types by which an app defines, adds and cancels jobs. */
 import type { MaybePromise } from "@khonsu/core";
-import type { AppError, CallError } from "../errors.ts";
+import type { AppError, CallError } from "./errors.ts";
 
 export interface JobRouteOptions {
   /**

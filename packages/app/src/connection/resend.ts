@@ -5,11 +5,11 @@
  */
 
 import type { Runtime } from "@khonsu/core";
-import { newCallId } from "./call-id.ts";
-import { type BackoffLimits, backoffMs } from "./connection/backoff.ts";
-import type { Tokens } from "./connection/tokens.ts";
-import { type Connection, OpenCall } from "./open-call.ts";
-import { errorCodeOf, isRefusal, mayBeResent, OUT_OF_ORDER, refusal } from "./reply.ts";
+import { newCallId } from "../call-id.ts";
+import { type Connection, OpenCall } from "../open-call.ts";
+import { errorCodeOf, isRefusal, mayBeResent, OUT_OF_ORDER, refusal } from "../reply.ts";
+import { type BackoffLimits, backoffMs } from "./backoff.ts";
+import type { Tokens } from "./tokens.ts";
 
 export interface ResenderOptions {
   readonly addresses: readonly string[];

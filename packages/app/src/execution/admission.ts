@@ -2,10 +2,10 @@
 import type { MaybePromise } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import type { AppFunction, User } from "./definition.ts";
-import { CallError } from "./errors.ts";
-import type { Environment } from "./execution/environment.ts";
-import { fromJson } from "./json.ts";
+import type { AppFunction, User } from "../definition.ts";
+import { CallError } from "../errors.ts";
+import { fromJson } from "../json.ts";
+import type { Environment } from "./environment.ts";
 
 /** The identity of a caller, which the server has established. */
 export type Caller =

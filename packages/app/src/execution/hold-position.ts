@@ -2,8 +2,8 @@
  * AP-23: a call that runs alone keeps its position for as long as the store takes, such as during an
  * election. Only the time in which its body waits for a promise of its own is limited.
  */
-import type { Environment } from "../execution/environment.ts";
-import type { Position } from "./position.ts";
+import type { Position } from "../order/position.ts";
+import type { Environment } from "./environment.ts";
 
 /** A promise does not tell what it waits for, so the call is observed this often per `holdMs`. */
 const SAMPLES = 10;

@@ -1,7 +1,7 @@
 /** Holds back what needs the codec until it is loaded, and all that follows it, so that the order is kept. */
-import { hasArrowValue, toJsonLater } from "../json.ts";
-import type { QueryState } from "../live/query-state.ts";
-import { CodecMissing, hasCodec, loadCodec } from "./on-demand.ts";
+import { CodecMissing, hasCodec, loadCodec } from "./arrow/on-demand.ts";
+import { hasArrowValue, toJsonLater } from "./json.ts";
+import type { QueryState } from "./watch/query-state.ts";
 
 /** Runs steps in the order of their arrival, and at once unless one has to wait. */
 class Line {
