@@ -13,7 +13,7 @@ import { aborted, type Engine } from "../engine/engine.ts";
 import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
 import { fetchByKey } from "../query/key-access.ts";
 import { type Plan, withAllColumns } from "../query/plan.ts";
-import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
+import { isInsert, type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { expectPartition, partitionsOf } from "../query/pruning.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
@@ -31,7 +31,7 @@ import { GeneratedValues, newRows } from "./generated-values.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { takeRows } from "./merge-rows.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
-import { isInsert, scratchFor } from "./scratch-table.ts";
+import { scratchFor } from "./scratch-table.ts";
 import { eachUpTo, inSlices } from "./slices.ts";
 import { TableWriter } from "./table-writer.ts";
 

@@ -7,9 +7,11 @@ import type { Engine } from "../engine/engine.ts";
 import type { NameUse, Outline } from "../engine/protocol.ts";
 import { hasColumn, ROWID, rowIdRefused } from "../query/check-meaning.ts";
 import {
+  isInsert,
   type PlannedTable,
   type PlannedTarget,
   pathOf,
+  SCRATCH,
   type ScratchForm,
   schemaFor,
 } from "../query/planned-table.ts";
@@ -22,7 +24,6 @@ import { isSameName, tableAt } from "../text/clauses.ts";
 import { type Edit, edited, redirected } from "../text/edits.ts";
 import { quotedName } from "../text/quote.ts";
 import type { Token } from "../text/tokens.ts";
-import { isInsert, SCRATCH } from "./scratch-table.ts";
 
 /**
  * @param tables all tables of the statement

@@ -1,5 +1,12 @@
 /** The engine's scratch table that a change runs on, and the statement that reports the changed rows. */
-import { type PlannedTarget, pathOf, positionsOf, schemaFor } from "../query/planned-table.ts";
+import {
+  isInsert,
+  type PlannedTarget,
+  pathOf,
+  positionsOf,
+  SCRATCH,
+  schemaFor,
+} from "../query/planned-table.ts";
 import { definitionOf } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
 import type { Lease } from "../tables/lease.ts";
@@ -12,8 +19,6 @@ import { stagedInsert } from "./staged-insert.ts";
 /** The column of the scratch table with the position of each row. */
 const ROW = "_khonsu_row";
 const CHANGED = quotedName("khonsu:changed");
-/** The scratch table of a change that also reads its target. */
-export const SCRATCH = quotedName("khonsu:target");
 
 export interface Scratch {
   readonly setup: string;
@@ -26,10 +31,6 @@ export interface Scratch {
   readonly text: string;
   /** Starts the sequences. It must run before the statement. */
   readonly definition?: string | undefined;
-}
-
-export function isInsert({ kind }: PlannedTarget): boolean {
-  return kind === "insert" || kind === "upsert";
 }
 
 /**

@@ -26,9 +26,9 @@ import {
   narrowed,
   toRecordBatch,
 } from "@khonsu/core/values";
-import { verify } from "../definition/find-table.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
+import { verify } from "../tables/verify.ts";
 import { needsKey } from "../text/check-statement.ts";
 import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
 import { changingRows, ordering, removingRows, replacingRows, takeRows, takingRows } from "./merge-rows.ts";

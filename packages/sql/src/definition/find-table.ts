@@ -1,6 +1,4 @@
 /** Finds the table and the columns that a definition names. */
-import type { MaybePromise } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
 import { keyInOtherCase, similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
@@ -55,13 +53,6 @@ export function noColumn(key: string, name: string): SqlError {
 
 export function invalid(message: string): SqlError {
   return new SqlError("KHONSU_SQL_INVALID", message);
-}
-
-/** Makes a duplicate in a new key or unique index fail the statement, unless the commit is part of that. */
-export function verify({ tx, isImplicit }: Snapshot, key: string): MaybePromise<unknown> {
-  if (isImplicit) return undefined;
-  const table = internalsOf(tx).batchTable?.(key);
-  return table === undefined ? tx.has(key) : table.verify();
 }
 
 export function present(key: string): SqlError {

@@ -10,8 +10,9 @@ import { atomically } from "../change/guarded-writes.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { HIDDEN_KEY, hasHiddenKey, hiddenKeyField, hiddenKeys } from "../tables/hidden-key.ts";
 import { KEY_NAME, keyNameOf } from "../tables/rule-text.ts";
+import { verify } from "../tables/verify.ts";
 import { checkPartitioning } from "./edit-partitioning.ts";
-import { invalid, verify } from "./find-table.ts";
+import { invalid } from "./find-table.ts";
 import { type EditedColumn, ownIndexes, type TableEdit } from "./table-edit.ts";
 
 export async function writeEdit(edit: TableEdit): Promise<void> {

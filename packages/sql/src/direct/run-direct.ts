@@ -16,7 +16,6 @@ import {
 import { holdsUuidBytes } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { batchFromTyped } from "../change/fitted.ts";
-import type { GeneratedValues } from "../change/generated-values.ts";
 import { aborted } from "../engine/engine.ts";
 import { resolveConstant } from "../parameters.ts";
 import type { Plan } from "../query/plan.ts";
@@ -27,6 +26,12 @@ import { compareScalars, converted, type Scalar, valueTypeOf } from "../values/s
 import { columnOf, scalarAt } from "../values/scalar-column.ts";
 import { logicalTypeOf, sqlTypeOf } from "../values/sql-type.ts";
 import type { Assignments, Comparison, DirectStatement, Expression } from "./parse-direct.ts";
+
+/** Draws the values of the columns that an INSERT omits. */
+interface Defaults {
+  /** Gives the value of each of `count` rows. Undefined stands for one that only the engine handles. */
+  scalars(column: number, count: number): Promise<(row: number) => Scalar | null | undefined>;
+}
 
 /** The engine is faster for more comparisons or values than this. */
 const STEPS_MAX = 20_000;
@@ -71,7 +76,7 @@ export async function runDirect(
   rows: RecordBatch | undefined,
   parameters: RecordBatch | undefined,
   signal?: AbortSignal,
-  generated?: GeneratedValues,
+  generated?: Defaults,
 ): Promise<RecordBatch | undefined> {
   const hasValues = (parameters?.numCols ?? 0) === plan.parameters.fields.length && parameters?.numRows !== 0;
   if (plan.direct === undefined || !hasValues) return undefined;
@@ -115,7 +120,7 @@ class Evaluation {
     this.#parameters = parameters;
   }
 
-  async drawDefaults(generated: GeneratedValues): Promise<void> {
+  async drawDefaults(generated: Defaults): Promise<void> {
     for (const [i, { rule }] of this.#shape.columns.entries()) {
       if (rule === undefined) continue;
       const omitting = this.#statement.assignments.filter((list) => !list.has(i)).length;

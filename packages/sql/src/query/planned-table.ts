@@ -61,3 +61,10 @@ export function positionsOf(columns: readonly Column[], names: readonly string[]
   const wanted = new Set(names.map((name) => name.toLowerCase()));
   return columns.flatMap(({ name }, i) => (wanted.has(name.toLowerCase()) ? [i] : []));
 }
+
+/** The scratch table of a change that also reads its target. */
+export const SCRATCH = quotedName("khonsu:target");
+
+export function isInsert({ kind }: PlannedTarget): boolean {
+  return kind === "insert" || kind === "upsert";
+}
