@@ -1,10 +1,10 @@
 /** SQL over a store. */
 import type { IsolationLevel } from "@khonsu/core";
-import { EngineHost, type EngineOptions } from "./engine/engine-host.ts";
+import { EngineHost, type EngineOptions } from "./query/engine-host.ts";
 import { SqlSession } from "./session.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlStore } from "./store.ts";
-import { Work } from "./work.ts";
+import { Work } from "./transaction/work.ts";
 
 const LEVELS: readonly string[] = ["serializable", "repeatable-read", "read-committed"];
 

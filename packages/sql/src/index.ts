@@ -2,9 +2,9 @@
 
 export { type SessionOptions, SqlDatabase } from "./database.ts";
 export { type Outcome, type Statements, splitStatements } from "./deprecated.ts";
-export type { EngineOptions } from "./engine/engine-host.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
+export type { EngineOptions } from "./query/engine-host.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
 export type { PlannedTable } from "./query/planned-table.ts";
 export {
@@ -21,5 +21,5 @@ export type { SqlStore } from "./store.ts";
 export type { SqlForeignKey } from "./tables/catalog.ts";
 export type { Column } from "./tables/columns.ts";
 export type { TableRef } from "./tables/names.ts";
-export { SqlTransaction } from "./transaction.ts";
-export type { SqlCall } from "./work.ts";
+export { SqlTransaction } from "./transaction/transaction.ts";
+export type { SqlCall } from "./transaction/work.ts";

@@ -3,14 +3,13 @@
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { untilAborted } from "@khonsu/core/internal";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
-import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
+import type { EngineHost } from "./query/engine-host.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import type { Plan } from "./query/plan.ts";
 import { expectPartition } from "./query/pruning.ts";
 import { SqlError } from "./sql-error.ts";
 import { SqlStatement } from "./statement.ts";
-import { inCallback, inOrder } from "./statement-order.ts";
 import { foreignKeysOf, listTables, primaryKeyOf, type SqlForeignKey } from "./tables/catalog.ts";
 import { visibleFields } from "./tables/hidden-key.ts";
 import { withCatalog } from "./tables/listing.ts";
@@ -18,8 +17,9 @@ import { mapInSlices } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
 import { KEY_NAME, keyNameOf } from "./tables/rule-text.ts";
 import type { Snapshot } from "./tables/snapshot.ts";
-import { SqlTransaction } from "./transaction.ts";
-import type { SqlCall, Work } from "./work.ts";
+import { inCallback, inOrder } from "./transaction/statement-order.ts";
+import { SqlTransaction } from "./transaction/transaction.ts";
+import type { SqlCall, Work } from "./transaction/work.ts";
 
 export interface SqlTable {
   readonly schema: string;

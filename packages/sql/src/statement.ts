@@ -6,15 +6,15 @@ import { type Changed, runChange } from "./change/run-change.ts";
 import { keyFor } from "./definition/find-table.ts";
 import { runDefinition } from "./definition/run-definition.ts";
 import { aborted } from "./engine/engine.ts";
-import type { EngineHost } from "./engine/engine-host.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
+import type { EngineHost } from "./query/engine-host.ts";
 import { openQuery, type SnapshotResult } from "./query/open-query.ts";
 import { type Plan, planStatement } from "./query/plan.ts";
 import { resultOf } from "./query/run-query.ts";
 import { storedUnits } from "./query/time-units.ts";
 import { SqlError } from "./sql-error.ts";
-import { inOrder } from "./statement-order.ts";
-import type { SqlCall, Work } from "./work.ts";
+import { inOrder } from "./transaction/statement-order.ts";
+import type { SqlCall, Work } from "./transaction/work.ts";
 
 export class SqlStatement {
   readonly #host: EngineHost;

@@ -5,7 +5,7 @@ import type { Table } from "apache-arrow";
 import { afterAll, expect, test, vi } from "vitest";
 import { Engine } from "../src/engine/engine.ts";
 import { live, sql } from "../src/index.ts";
-import { inOrder } from "../src/statement-order.ts";
+import { inOrder } from "../src/transaction/statement-order.ts";
 import { rows } from "./fixture.ts";
 
 const db = await Khonsu.open();

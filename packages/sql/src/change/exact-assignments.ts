@@ -10,9 +10,9 @@ import { conflictClause } from "../text/conflict-clause.ts";
 import { ConstantReader } from "../text/constants.ts";
 import { around, type Edit, edited } from "../text/edits.ts";
 import { divides, literalIn } from "../text/numeric-casts.ts";
-import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
 import { allFit, digitsOf, scaleCheck, scaleIn, tooManyDecimals, typeFits } from "../values/exact-numeric.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 
 const CHOICES = ["coalesce", "if", "ifnull", "greatest", "least"];
 

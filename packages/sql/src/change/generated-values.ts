@@ -1,6 +1,8 @@
 /** The values that one statement draws from the defaults of its table (SQ-18). */
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { type BatchTable, batchOfColumns } from "@khonsu/core/tables";
+import { fittedFrom } from "../batches/fitted.ts";
+import { takeRows } from "../batches/merge-rows.ts";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { hasHiddenKey, hiddenKeys, visibleFields } from "../tables/hidden-key.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
@@ -8,8 +10,6 @@ import { mixedDefaults } from "../text/mixed-defaults.ts";
 import { isWord, tokensOf } from "../text/tokens.ts";
 import type { Scalar } from "../values/scalar.ts";
 import { scalarAt } from "../values/scalar-column.ts";
-import { fittedFrom } from "./fitted.ts";
-import { takeRows } from "./merge-rows.ts";
 
 /** Consecutive values of a sequence. */
 interface Range {

@@ -4,15 +4,15 @@ import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, internalsOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/values";
-import { keyInOtherCase, keyInPublic } from "../query/similar-ref.ts";
+import { columnsAt, fitted } from "../batches/fitted.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
+import { keyInOtherCase, keyInPublic } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
-import type { SqlCall, Work } from "../work.ts";
-import { columnsAt, fitted } from "./fitted.ts";
+import type { SqlCall, Work } from "../transaction/work.ts";
 import { withDefaults } from "./generated-values.ts";
 import { TableWriter } from "./table-writer.ts";
 

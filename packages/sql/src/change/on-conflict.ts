@@ -7,6 +7,9 @@ import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import type { IndexDefinition } from "@khonsu/core/tables";
 import { concatWidening, type KeyValue } from "@khonsu/core/values";
+import { columnsAt, fitted } from "../batches/fitted.ts";
+import { changingRows, takeRows } from "../batches/merge-rows.ts";
+import { inSlices } from "../batches/slices.ts";
 import { valueOfRows } from "../query/inputs.ts";
 import { type PlannedTarget, positionsOf } from "../query/planned-table.ts";
 import { SqlError } from "../sql-error.ts";
@@ -15,11 +18,8 @@ import { positionsIn, type TableShape, visibleConstraints } from "../tables/tabl
 import type { TableValue } from "../tables/table-value.ts";
 import { engineTokens } from "../text/change-target.ts";
 import { conflictClause } from "../text/conflict-clause.ts";
-import { quotedName } from "../text/quote.ts";
-import { columnsAt, fitted } from "./fitted.ts";
+import { quotedName } from "../values/quote.ts";
 import { newRows } from "./generated-values.ts";
-import { changingRows, takeRows } from "./merge-rows.ts";
-import { inSlices } from "./slices.ts";
 import type { TableWriter } from "./table-writer.ts";
 
 /** After this many runs, the statement runs on the whole table. */

@@ -12,8 +12,8 @@ import { copiedValue } from "../tables/engine-rows.ts";
 import type { Lease } from "../tables/lease.ts";
 import { constraintsOf } from "../tables/table-shape.ts";
 import { tableAt } from "../text/clauses.ts";
-import { quotedName } from "../text/quote.ts";
 import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
+import { quotedName } from "../values/quote.ts";
 import { stagedInsert } from "./staged-insert.ts";
 
 /** The column of the scratch table with the position of each row. */

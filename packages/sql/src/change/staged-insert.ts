@@ -11,8 +11,8 @@ import { engineTokens } from "../text/change-target.ts";
 import { isName, isSameName, tableAt } from "../text/clauses.ts";
 import { conflictClause, insertsOneRow } from "../text/conflict-clause.ts";
 import { type Edit, edited, numberedParameters, redirected } from "../text/edits.ts";
-import { quotedName } from "../text/quote.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
+import { quotedName } from "../values/quote.ts";
 
 const STAGE = quotedName("khonsu:stage");
 const STAGED = quotedName("khonsu:staged");

@@ -26,13 +26,20 @@ import {
   narrowed,
   toRecordBatch,
 } from "@khonsu/core/values";
+import {
+  changingRows,
+  ordering,
+  removingRows,
+  replacingRows,
+  takeRows,
+  takingRows,
+} from "../batches/merge-rows.ts";
+import { inSlices } from "../batches/slices.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { verify } from "../tables/verify.ts";
 import { needsKey } from "../text/check-statement.ts";
-import { atomically, type ChangeSnapshot } from "./guarded-writes.ts";
-import { changingRows, ordering, removingRows, replacingRows, takeRows, takingRows } from "./merge-rows.ts";
-import { inSlices } from "./slices.ts";
+import { atomically, type ChangeSnapshot } from "../transaction/guarded-writes.ts";
 
 export class TableWriter {
   readonly shape: TableShape;

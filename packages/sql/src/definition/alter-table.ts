@@ -1,10 +1,10 @@
 /** Runs ALTER TABLE. */
 import { internalsOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { atomically } from "../change/guarded-writes.ts";
 import type { ChangeContext } from "../change/run-change.ts";
+import type { Action } from "../parse/definition.ts";
 import { keyOf, nameOf } from "../tables/names.ts";
-import type { Action } from "./definition.ts";
+import { atomically } from "../transaction/guarded-writes.ts";
 import {
   addColumns,
   dropColumn,

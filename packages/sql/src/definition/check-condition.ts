@@ -1,14 +1,14 @@
 /** Translates the condition of CHECK into the data of a rule. The engine evaluates its constants. */
 import type { Check } from "@khonsu/core";
 import { DataType, type Field } from "@khonsu/core/apache-arrow";
+import type { Condition, Operand, Operator } from "../parse/definition.ts";
+import { refusedInCheck } from "../parse/parse-check.ts";
 import { isName } from "../text/clauses.ts";
 import { isAfterCast } from "../text/postgres-spelling.ts";
 import { isSymbol, tokensOf } from "../text/tokens.ts";
 import { valueTypeOf } from "../values/scalar.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
-import type { Condition, Operand, Operator } from "./definition.ts";
 import { evaluate, isConstant } from "./evaluate.ts";
-import { refusedInCheck } from "./parse/parse-check.ts";
 import type { TableEdit } from "./table-edit.ts";
 
 type Stored = Check["condition"];

@@ -2,15 +2,15 @@
 import { type DefaultOptions, KhonsuError } from "@khonsu/core";
 import { DataType, type Field } from "@khonsu/core/apache-arrow";
 import { columnsOfCondition, SQL_DEFAULT } from "@khonsu/core/tables";
+import type { ColumnDefault, ColumnDefinition, ColumnType } from "../parse/definition.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { engineDefault } from "../tables/engine-default.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { listText } from "../text/dump-literals.ts";
-import { quotedName, quotedText } from "../text/quote.ts";
 import { tokensOf } from "../text/tokens.ts";
 import { isExact } from "../values/exact-numeric.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
-import type { ColumnDefault, ColumnDefinition, ColumnType } from "./definition.ts";
 import { dropKey, dropReferrers } from "./edit-constraints.ts";
 import { castTo, columnOf, evaluate, fieldsOf, isConstant } from "./evaluate.ts";
 import { invalid } from "./find-table.ts";

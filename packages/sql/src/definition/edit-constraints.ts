@@ -1,14 +1,14 @@
 /** The actions on the key, the indexes and the rules of a table. */
 import type { Reference } from "@khonsu/core";
 import { columnsOfCondition } from "@khonsu/core/tables";
-import { canMean } from "../query/similar-ref.ts";
+import type { AddIndex, Constraint, Dropping, ForeignKey } from "../parse/definition.ts";
 import { areSameColumns } from "../tables/catalog.ts";
 import { hasHiddenKey } from "../tables/hidden-key.ts";
 import { counterpartOf } from "../tables/names.ts";
+import { canMean } from "../tables/similar-ref.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import { conditionOf } from "./check-condition.ts";
-import type { AddIndex, Constraint, Dropping, ForeignKey } from "./definition.ts";
 import { columnNamed, findTable, invalid, keyFor } from "./find-table.ts";
 import type { TableEdit } from "./table-edit.ts";
 

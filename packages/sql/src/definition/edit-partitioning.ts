@@ -1,7 +1,7 @@
 /** The action on the partitioning of a table. */
 import { isKhonsuError } from "@khonsu/core";
 import { checkPartitionColumns, checkPartitionOptions, withCount } from "@khonsu/core/tables";
-import type { Partition } from "./definition.ts";
+import type { Partition } from "../parse/definition.ts";
 import { invalid } from "./find-table.ts";
 import type { TableEdit } from "./table-edit.ts";
 

@@ -2,9 +2,10 @@
 import { concatBatches } from "@khonsu/core";
 import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf } from "@khonsu/core/tables";
+import { fittedFrom } from "../batches/fitted.ts";
 import { exactExpression } from "../change/exact-assignments.ts";
-import { fittedFrom } from "../change/fitted.ts";
 import type { ChangeContext } from "../change/run-change.ts";
+import type { ColumnDefinition } from "../parse/definition.ts";
 import { type Inputs, openInputs, valueOfRows } from "../query/inputs.ts";
 import { pathOf } from "../query/planned-table.ts";
 import { runQuery } from "../query/run-query.ts";
@@ -12,11 +13,10 @@ import { SqlError } from "../sql-error.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { MAIN, nameOf } from "../tables/names.ts";
 import { isName } from "../text/clauses.ts";
-import { quotedName, quotedText } from "../text/quote.ts";
 import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
 import { asExact, isExact } from "../values/exact-numeric.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
-import type { ColumnDefinition } from "./definition.ts";
 
 const NO_INPUTS: Inputs = { setup: "", release: () => {} };
 

@@ -1,8 +1,8 @@
 /** Finds the table and the columns that a definition names. */
-import { keyInOtherCase, similarRef } from "../query/similar-ref.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
 import { refOf } from "../tables/names.ts";
+import { keyInOtherCase, similarRef } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { unsupported } from "../text/check-statement.ts";

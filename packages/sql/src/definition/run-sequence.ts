@@ -1,9 +1,9 @@
 /** Runs the statements that name a sequence, as changes of the column that owns it. */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { ChangeContext } from "../change/run-change.ts";
+import type { Action, Path, SequenceStatement } from "../parse/definition.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { alterTable } from "./alter-table.ts";
-import type { Action, Path, SequenceStatement } from "./definition.ts";
 import { columnNamed, findTable, invalid } from "./find-table.ts";
 import { findOwner, keepStart, type Owner } from "./sequences.ts";
 

@@ -6,16 +6,16 @@ import type { DefaultOptions } from "@khonsu/core";
 import { Field, Int64, Schema } from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
 import type { ChangeContext } from "../change/run-change.ts";
-import { canMean } from "../query/similar-ref.ts";
+import type { Path, SequenceOptions } from "../parse/definition.ts";
 import { listTables } from "../tables/catalog.ts";
 import { withCatalog } from "../tables/listing.ts";
 import { counterpartOf, keyOf, nameOf } from "../tables/names.ts";
 import { sequenceNameOf } from "../tables/rule-text.ts";
+import { canMean } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { columnOf } from "../values/scalar-column.ts";
-import type { Path, SequenceOptions } from "./definition.ts";
 import { findNamedTable, invalid, keyFor, present } from "./find-table.ts";
 import type { EditedColumn, TableEdit } from "./table-edit.ts";
 

@@ -7,7 +7,7 @@ import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/ap
 import { nullColumn } from "@khonsu/core/internal";
 import { type IndexDefinition, NO_RULES, type TableDefinition } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import { batchFromColumns } from "../change/fitted.ts";
+import { batchFromColumns } from "../batches/fitted.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { hasHiddenKey, visibleFields } from "../tables/hidden-key.ts";

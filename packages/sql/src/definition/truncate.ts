@@ -2,13 +2,13 @@
 import type { TableRules } from "@khonsu/core";
 import { internalsOf, NO_RULES } from "@khonsu/core/tables";
 import type { ChangeContext } from "../change/run-change.ts";
-import { similarRef } from "../query/similar-ref.ts";
+import type { Path } from "../parse/definition.ts";
 import { refOf } from "../tables/names.ts";
+import { similarRef } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { readValue } from "../tables/table-value.ts";
 import { unsupported } from "../text/check-statement.ts";
-import type { Path } from "./definition.ts";
 import { findTable } from "./find-table.ts";
 
 /**

@@ -5,12 +5,12 @@
 import type { AlterOptions, TableOptions } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { internalsOf, isSamePartitioning, NO_RULES, SQL_DEFAULT } from "@khonsu/core/tables";
-import { batchFromColumns } from "../change/fitted.ts";
-import { atomically } from "../change/guarded-writes.ts";
+import { batchFromColumns } from "../batches/fitted.ts";
 import { NO_KEY } from "../tables/catalog.ts";
 import { HIDDEN_KEY, hasHiddenKey, hiddenKeyField, hiddenKeys } from "../tables/hidden-key.ts";
 import { KEY_NAME, keyNameOf } from "../tables/rule-text.ts";
 import { verify } from "../tables/verify.ts";
+import { atomically } from "../transaction/guarded-writes.ts";
 import { checkPartitioning } from "./edit-partitioning.ts";
 import { invalid } from "./find-table.ts";
 import { type EditedColumn, ownIndexes, type TableEdit } from "./table-edit.ts";

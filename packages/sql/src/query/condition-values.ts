@@ -1,7 +1,7 @@
 /** The values that a statement's conditions allow for its columns, in the types of the table. */
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import type { IndexDefinition } from "@khonsu/core/tables";
-import { batchFromTyped, fittedFrom } from "../change/fitted.ts";
+import { batchFromTyped, fittedFrom } from "../batches/fitted.ts";
 import { resolveConstant } from "../parameters.ts";
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";

@@ -12,7 +12,7 @@ import type { Snapshot } from "../tables/snapshot.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, sameShape, type TableShape } from "../tables/table-shape.ts";
 import { readValue, type TableValue } from "../tables/table-value.ts";
-import { quotedName } from "../text/quote.ts";
+import { quotedName } from "../values/quote.ts";
 import { type PlannedTable, pathOf, schemaFor } from "./planned-table.ts";
 
 export interface Inputs {

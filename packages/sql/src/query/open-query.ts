@@ -1,13 +1,13 @@
 /** Reads what a query needs from one snapshot, and starts it. */
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { runDirect } from "../direct/run-direct.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted } from "../engine/engine.ts";
-import type { Running } from "../engine/engine-host.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import type { TableCache } from "../tables/table-cache.ts";
-import type { SqlCall, Work } from "../work.ts";
+import type { SqlCall, Work } from "../transaction/work.ts";
+import { runDirect } from "./direct/run-direct.ts";
+import type { Running } from "./engine-host.ts";
 import { currentShape, type Inputs, openInputs, valueOfRows } from "./inputs.ts";
 import { fetchByKey } from "./key-access.ts";
 import { type Plan, planStatement, withAllColumns } from "./plan.ts";

@@ -3,17 +3,16 @@
  * is looked up in the store, and the engine tries again.
  */
 import { Schema } from "@khonsu/core/apache-arrow";
-import { scratchForm } from "../change/scratch-form.ts";
-import type { Definition } from "../definition/definition.ts";
-import { parseDefinition } from "../definition/parse/parse-definition.ts";
-import { type DirectStatement, parseDirect } from "../direct/parse-direct.ts";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
 import type { ParameterUse } from "../parameters.ts";
+import type { Definition } from "../parse/definition.ts";
+import { parseDefinition } from "../parse/parse-definition.ts";
 import { SqlError } from "../sql-error.ts";
 import { definitionOf } from "../tables/columns.ts";
 import { INFORMATION, LIST, refOf } from "../tables/names.ts";
+import { similarRef } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { constraintsOf, readShape, visibleConstraints } from "../tables/table-shape.ts";
 import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
@@ -22,11 +21,12 @@ import { type Condition, conditionsOf } from "../text/conditions.ts";
 import { edited, positionBefore } from "../text/edits.ts";
 import { numericCasts } from "../text/numeric-casts.ts";
 import { inEngineSpelling } from "../text/postgres-spelling.ts";
-import { quotedName } from "../text/quote.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
 import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
+import { quotedName } from "../values/quote.ts";
 import { checkedOutline } from "./check-meaning.ts";
+import { type DirectStatement, parseDirect } from "./direct/parse-direct.ts";
 import { findDurations } from "./find-durations.ts";
 import { joinFilters } from "./join-filters.ts";
 import {
@@ -38,7 +38,7 @@ import {
   positionsOf,
   schemaFor,
 } from "./planned-table.ts";
-import { similarRef } from "./similar-ref.ts";
+import { scratchForm } from "./scratch-form.ts";
 
 export interface Plan extends ParameterUse {
   readonly text: string;

@@ -4,7 +4,7 @@ import { MAIN, type TableName, type TableRef } from "../tables/names.ts";
 import type { TableShape } from "../tables/table-shape.ts";
 import type { ChangeTarget } from "../text/change-target.ts";
 import type { Condition } from "../text/conditions.ts";
-import { quotedName } from "../text/quote.ts";
+import { quotedName } from "../values/quote.ts";
 
 /** A table as a statement names it. */
 export interface PlannedTable extends TableName, TableShape {

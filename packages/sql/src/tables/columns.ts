@@ -2,8 +2,8 @@
 import type { ColumnDefault } from "@khonsu/core";
 import { DataType, type Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { SQL_DEFAULT } from "@khonsu/core/tables";
-import { quotedName, quotedText } from "../text/quote.ts";
 import { isExact, scaleIn } from "../values/exact-numeric.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 import { visibleFields } from "./hidden-key.ts";
 

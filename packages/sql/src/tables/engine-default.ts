@@ -1,7 +1,7 @@
 /** The defaults of a table's definition as expressions of the engine. */
 import type { DefaultOptions, RuleValue } from "@khonsu/core";
 import { DataType, type Field, TimeUnit } from "@khonsu/core/apache-arrow";
-import { quotedName, quotedText } from "../text/quote.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 import { isBytes, valueTypeOf } from "../values/scalar.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 

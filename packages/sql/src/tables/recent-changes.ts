@@ -1,7 +1,7 @@
 /** The last changes of a table's copy, from which a query of an earlier snapshot gets its own rows back. */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { TableDifference } from "@khonsu/core/tables";
-import { takeRows } from "../change/merge-rows.ts";
+import { takeRows } from "../batches/merge-rows.ts";
 
 /** Undoing more rows for each query costs more than a second copy. */
 const ROWS_MAX = 1024;

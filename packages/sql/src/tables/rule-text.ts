@@ -2,7 +2,7 @@
 import type { Check, ColumnDefault, Reference, RuleValue } from "@khonsu/core";
 import type { Field, Schema } from "@khonsu/core/apache-arrow";
 import { SQL_DEFAULT } from "@khonsu/core/tables";
-import { quotedName, quotedText } from "../text/quote.ts";
+import { quotedName, quotedText } from "../values/quote.ts";
 import { nameOf } from "./names.ts";
 
 /** Schema metadata with the name that a statement has given to the primary key. */

@@ -10,7 +10,7 @@ import {
   type TableMetadata,
 } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
-import { quotedName } from "../text/quote.ts";
+import { quotedName } from "../values/quote.ts";
 import { type Column, columnsOf } from "./columns.ts";
 import { engineDefault } from "./engine-default.ts";
 import { visibleIndexes } from "./hidden-key.ts";

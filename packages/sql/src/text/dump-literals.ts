@@ -2,11 +2,11 @@
  * Respells the literals of a dump of PostgreSQL for the engine. It would refuse the array `'{a,b}'`, and take
  * the two bytes `'\xdead'` for three.
  */
+import { quotedText } from "../values/quote.ts";
 import { changeTarget } from "./change-target.ts";
 import { isSameName, itemsOf, outermost } from "./clauses.ts";
 import { type Edit, edited } from "./edits.ts";
 import { isAfterCast } from "./postgres-spelling.ts";
-import { quotedText } from "./quote.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "./tokens.ts";
 
 /** The names and SQL types of a table's columns. It gets the name as the statement spells it. */

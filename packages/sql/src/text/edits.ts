@@ -1,6 +1,6 @@
 /** Replaces parts of a statement. */
+import { quotedName } from "../values/quote.ts";
 import { tableAt } from "./clauses.ts";
-import { quotedName } from "./quote.ts";
 import { nameAt, type Token } from "./tokens.ts";
 
 export interface Edit {

@@ -1,11 +1,11 @@
 /** Gives NUMERIC without a precision its wide type, and keeps a cast to it from rounding (SQ-23). */
 import { SqlError } from "../sql-error.ts";
 import { allFit, digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
+import { quotedText } from "../values/quote.ts";
 import { DECIMAL_DIGITS_MAX } from "../values/scalar.ts";
 import { isName } from "./clauses.ts";
 import { around, type Edit } from "./edits.ts";
 import { isAfterCast } from "./postgres-spelling.ts";
-import { quotedText } from "./quote.ts";
 import { isSymbol, isWord, type Token } from "./tokens.ts";
 
 /** Words after which a bracket begins an operand, and not the arguments of a function or a subscript. */

@@ -3,7 +3,7 @@
  * each cast. So it becomes a wide decimal, and a value passes a check before it is cast to that (SQ-23).
  */
 import { DataType, type Field } from "@khonsu/core/apache-arrow";
-import { quotedName, quotedText } from "../text/quote.ts";
+import { quotedName, quotedText } from "./quote.ts";
 import { DECIMAL_DIGITS_MAX } from "./scalar.ts";
 
 /** The scales of factors add up. This one leaves 18 digits for a product of two, and 8 for one of three. */

@@ -16,7 +16,7 @@ import {
   Type,
 } from "@khonsu/core/apache-arrow";
 import { holdsUuidBytes, LOGICAL_TYPE, textTypeOf } from "@khonsu/core/internal";
-import { quotedName } from "../text/quote.ts";
+import { quotedName } from "./quote.ts";
 import { DECIMAL_DIGITS_MAX, valueTypeOf } from "./scalar.ts";
 
 export type LogicalTypeName = "UUID" | "JSON" | "HUGEINT";

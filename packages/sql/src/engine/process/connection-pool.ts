@@ -4,7 +4,7 @@
  * them.
  */
 import duckdb, { type Connection, type PreparedStatement } from "@duckdb/node-bindings";
-import { quotedName } from "../../text/quote.ts";
+import { quotedName } from "../../values/quote.ts";
 import type { Instance } from "./instance.ts";
 
 export interface PooledConnection {

@@ -1,9 +1,9 @@
 /** Runs work of a session on a snapshot: that of the caller's transaction, or one of its own. */
 import type { IsolationLevel, TransactionContext } from "@khonsu/core";
-import { type ChangeSnapshot, guarded, type RolledBack } from "./change/guarded-writes.ts";
+import type { SqlStore } from "../store.ts";
+import type { WorkSnapshot } from "../tables/snapshot.ts";
+import { type ChangeSnapshot, guarded, type RolledBack } from "./guarded-writes.ts";
 import { inOrder } from "./statement-order.ts";
-import type { SqlStore } from "./store.ts";
-import type { WorkSnapshot } from "./tables/snapshot.ts";
 import type { SqlTransaction } from "./transaction.ts";
 
 /** The transaction and the signal of a statement. */

@@ -1,8 +1,8 @@
 /** Parses the columns and constraints of CREATE TABLE and ALTER TABLE … ADD. */
-import { unsupported } from "../../text/check-statement.ts";
-import { isName } from "../../text/clauses.ts";
-import { isSymbol, isWord, type Token } from "../../text/tokens.ts";
-import type { ColumnDefault, Constraint, Elements, ForeignKey } from "../definition.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { isName } from "../text/clauses.ts";
+import { isSymbol, isWord, type Token } from "../text/tokens.ts";
+import type { ColumnDefault, Constraint, Elements, ForeignKey } from "./definition.ts";
 import { parseCheck } from "./parse-check.ts";
 import { parseDefault } from "./parse-default.ts";
 import { parseSequenceOptions } from "./parse-sequence.ts";

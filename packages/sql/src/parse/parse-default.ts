@@ -1,6 +1,6 @@
 /** Recognizes the defaults whose values the store generates. Any other one has to be a constant. */
-import { isSymbol, nameAt, type Token, tokensOf } from "../../text/tokens.ts";
-import type { ColumnDefault, Path } from "../definition.ts";
+import { isSymbol, nameAt, type Token, tokensOf } from "../text/tokens.ts";
+import type { ColumnDefault, Path } from "./definition.ts";
 import { engineExpression } from "./postgres-types.ts";
 
 const NOW = String.raw`(?:now|(?:transaction|statement|clock|get_current)_timestamp)\(\)|(?:current_|local)timestamp(?:\(\d\))?`;

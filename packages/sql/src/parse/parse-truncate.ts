@@ -1,7 +1,7 @@
 /** Parses the forms of TRUNCATE that the engine lacks, or would run as a plain DELETE. */
-import { isName } from "../../text/clauses.ts";
-import { nameAt } from "../../text/tokens.ts";
-import type { Definition } from "../definition.ts";
+import { isName } from "../text/clauses.ts";
+import { nameAt } from "../text/tokens.ts";
+import type { Definition } from "./definition.ts";
 import type { TokenReader } from "./token-reader.ts";
 
 /** Whether the statement is a TRUNCATE with more than the name of one table. */

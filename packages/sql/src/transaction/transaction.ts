@@ -1,9 +1,9 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
-import { canMean } from "./query/similar-ref.ts";
+import type { SqlStore } from "../store.ts";
+import { keyOf } from "../tables/names.ts";
+import { canMean } from "../tables/similar-ref.ts";
 import { inOrder } from "./statement-order.ts";
-import type { SqlStore } from "./store.ts";
-import { keyOf } from "./tables/names.ts";
 
 /** What a statement works on, with the keys that the transaction has written. */
 export interface OpenSnapshot {

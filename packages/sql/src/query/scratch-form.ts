@@ -5,7 +5,16 @@
  */
 import type { Engine } from "../engine/engine.ts";
 import type { NameUse, Outline } from "../engine/protocol.ts";
-import { hasColumn, ROWID, rowIdRefused } from "../query/check-meaning.ts";
+import { SqlError } from "../sql-error.ts";
+import { definitionOf } from "../tables/columns.ts";
+import { constraintsOf } from "../tables/table-shape.ts";
+import { engineTokens } from "../text/change-target.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { isSameName, tableAt } from "../text/clauses.ts";
+import { type Edit, edited, redirected } from "../text/edits.ts";
+import type { Token } from "../text/tokens.ts";
+import { quotedName } from "../values/quote.ts";
+import { hasColumn, ROWID, rowIdRefused } from "./check-meaning.ts";
 import {
   isInsert,
   type PlannedTable,
@@ -14,16 +23,7 @@ import {
   SCRATCH,
   type ScratchForm,
   schemaFor,
-} from "../query/planned-table.ts";
-import { SqlError } from "../sql-error.ts";
-import { definitionOf } from "../tables/columns.ts";
-import { constraintsOf } from "../tables/table-shape.ts";
-import { engineTokens } from "../text/change-target.ts";
-import { unsupported } from "../text/check-statement.ts";
-import { isSameName, tableAt } from "../text/clauses.ts";
-import { type Edit, edited, redirected } from "../text/edits.ts";
-import { quotedName } from "../text/quote.ts";
-import type { Token } from "../text/tokens.ts";
+} from "./planned-table.ts";
 
 /**
  * @param tables all tables of the statement

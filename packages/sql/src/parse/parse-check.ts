@@ -2,11 +2,11 @@
  * Parses the condition of CHECK: comparisons of columns and constants, joined by AND, OR and NOT. It also
  * takes the forms into which PostgreSQL's dumps rewrite these, such as `(s)::text = ANY (ARRAY[…])` for IN.
  */
-import type { SqlError } from "../../sql-error.ts";
-import { unsupported } from "../../text/check-statement.ts";
-import { isName, itemsOf, outermost } from "../../text/clauses.ts";
-import { isSymbol, isWord, nameAt, type Token } from "../../text/tokens.ts";
-import type { Condition, Operand, Operator } from "../definition.ts";
+import type { SqlError } from "../sql-error.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { isName, itemsOf, outermost } from "../text/clauses.ts";
+import { isSymbol, isWord, nameAt, type Token } from "../text/tokens.ts";
+import type { Condition, Operand, Operator } from "./definition.ts";
 import { engineExpression, engineType } from "./postgres-types.ts";
 import { TokenReader } from "./token-reader.ts";
 

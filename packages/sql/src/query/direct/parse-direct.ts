@@ -2,10 +2,10 @@
  * Recognizes the statements that can run without the engine: those on plain columns of one table, with
  * constants, comparisons and simple arithmetic. Every token must be accounted for (SQ-8).
  */
-import type { Column } from "../tables/columns.ts";
-import { isName, isSameName, withoutEnd } from "../text/clauses.ts";
-import { type Constant, ConstantReader } from "../text/constants.ts";
-import { isSymbol, isWord, type Token } from "../text/tokens.ts";
+import type { Column } from "../../tables/columns.ts";
+import { isName, isSameName, withoutEnd } from "../../text/clauses.ts";
+import { type Constant, ConstantReader } from "../../text/constants.ts";
+import { isSymbol, isWord, type Token } from "../../text/tokens.ts";
 
 export type Expression =
   | Constant

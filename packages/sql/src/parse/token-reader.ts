@@ -1,9 +1,9 @@
 /** A position in the tokens of a statement, from which the parsers of definitions read. */
-import { SqlError } from "../../sql-error.ts";
-import { unsupported } from "../../text/check-statement.ts";
-import { isName } from "../../text/clauses.ts";
-import { isSymbol, isWord, nameAt, type Token } from "../../text/tokens.ts";
-import type { Path } from "../definition.ts";
+import { SqlError } from "../sql-error.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { isName } from "../text/clauses.ts";
+import { isSymbol, isWord, nameAt, type Token } from "../text/tokens.ts";
+import type { Path } from "./definition.ts";
 
 export class TokenReader {
   readonly text: string;

@@ -5,9 +5,9 @@
 import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
 import { internalsOf } from "@khonsu/core/tables";
-import type { RolledBack } from "./change/guarded-writes.ts";
-import { aborted } from "./engine/engine.ts";
-import { noteShapesRead } from "./tables/table-shape.ts";
+import { aborted } from "../engine/engine.ts";
+import { noteShapesRead } from "../tables/table-shape.ts";
+import type { RolledBack } from "./guarded-writes.ts";
 
 interface Call {
   readonly transaction?: { readonly openTx?: TransactionContext | undefined } | undefined;

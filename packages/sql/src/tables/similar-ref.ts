@@ -1,11 +1,11 @@
 /** Finds a table whose name is written in another case, or with or without the schema `public`. */
 import { editDistance } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
-import { tableKeys } from "../tables/listing.ts";
-import { counterpartOf, type TableRef } from "../tables/names.ts";
-import { tableText } from "../tables/rule-text.ts";
-import type { Snapshot } from "../tables/snapshot.ts";
-import { readShape } from "../tables/table-shape.ts";
+import { tableKeys } from "./listing.ts";
+import { counterpartOf, type TableRef } from "./names.ts";
+import { tableText } from "./rule-text.ts";
+import type { Snapshot } from "./snapshot.ts";
+import { readShape } from "./table-shape.ts";
 
 const SUGGESTIONS_MAX = 3;
 

@@ -3,10 +3,10 @@
  * Khonsu's tables lack is rejected with its name, never ignored.
  */
 
-import { unsupported } from "../../text/check-statement.ts";
-import { outermost, withoutEnd } from "../../text/clauses.ts";
-import { isSymbol, isWord, type Token, tokensOf } from "../../text/tokens.ts";
-import type { CreateTable, Definition } from "../definition.ts";
+import { unsupported } from "../text/check-statement.ts";
+import { outermost, withoutEnd } from "../text/clauses.ts";
+import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
+import type { CreateTable, Definition } from "./definition.ts";
 import { hasNoEffect } from "./no-effect.ts";
 import { parseAlterTable, parseDropping, parseOwnTable } from "./parse-alter.ts";
 import { parseColumnList, parseDistinctNulls, parseElement } from "./parse-elements.ts";

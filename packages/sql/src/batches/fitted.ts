@@ -6,7 +6,7 @@ import { batchOfColumns } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
 import { fitRows } from "@khonsu/files/values";
 import { SqlError } from "../sql-error.ts";
-import { quotedName } from "../text/quote.ts";
+import { quotedName } from "../values/quote.ts";
 
 /** The columns at these positions. @param names replace those of the engine */
 export function columnsAt(

@@ -1,11 +1,11 @@
 /** Spells those of PostgreSQL's types that the engine lacks as the closest type that it has. */
-import { type Edit, edited } from "../../text/edits.ts";
-import { isPlainNumeric, numericCasts } from "../../text/numeric-casts.ts";
-import { isAfterCast } from "../../text/postgres-spelling.ts";
-import { isSymbol, isWord, type Token } from "../../text/tokens.ts";
-import { NUMERIC_TYPE } from "../../values/exact-numeric.ts";
-import { DECIMAL_DIGITS_MAX } from "../../values/scalar.ts";
-import type { ColumnType } from "../definition.ts";
+import { type Edit, edited } from "../text/edits.ts";
+import { isPlainNumeric, numericCasts } from "../text/numeric-casts.ts";
+import { isAfterCast } from "../text/postgres-spelling.ts";
+import { isSymbol, isWord, type Token } from "../text/tokens.ts";
+import { NUMERIC_TYPE } from "../values/exact-numeric.ts";
+import { DECIMAL_DIGITS_MAX } from "../values/scalar.ts";
+import type { ColumnType } from "./definition.ts";
 
 const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
   ["jsonb", "JSON"],

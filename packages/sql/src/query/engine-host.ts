@@ -1,10 +1,10 @@
 /**
  * A database's engine and its caches. It starts with the first statement, and is restarted if it has exited.
  */
-import { PlanCache } from "../query/plan-cache.ts";
+import { Engine } from "../engine/engine.ts";
+import { engineBytes, processMemory, residentBytesMax } from "../engine/memory-budget.ts";
 import { TableCache } from "../tables/table-cache.ts";
-import { Engine } from "./engine.ts";
-import { engineBytes, processMemory, residentBytesMax } from "./memory-budget.ts";
+import { PlanCache } from "./plan-cache.ts";
 
 export interface EngineOptions {
   /**

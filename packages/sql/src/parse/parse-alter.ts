@@ -1,7 +1,7 @@
 /** Parses ALTER TABLE. */
-import { isName } from "../../text/clauses.ts";
-import { isWord } from "../../text/tokens.ts";
-import type { Action, Definition, Dropping, Path } from "../definition.ts";
+import { isName } from "../text/clauses.ts";
+import { isWord } from "../text/tokens.ts";
+import type { Action, Definition, Dropping, Path } from "./definition.ts";
 import {
   parseDefaultValue,
   parseElement,

@@ -1,5 +1,5 @@
 /** Parses the statements and options of sequences, as dumps of PostgreSQL write them for a serial column. */
-import type { Definition, SequenceOptions, SetValue } from "../definition.ts";
+import type { Definition, SequenceOptions, SetValue } from "./definition.ts";
 import { pathIn } from "./parse-default.ts";
 import type { TokenReader } from "./token-reader.ts";
 

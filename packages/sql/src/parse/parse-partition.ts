@@ -1,5 +1,5 @@
 /** Parses the clause that partitions a table, in CREATE TABLE and ALTER TABLE. */
-import type { Partition } from "../definition.ts";
+import type { Partition } from "./definition.ts";
 import { parseColumnList } from "./parse-elements.ts";
 import type { TokenReader } from "./token-reader.ts";
 

@@ -15,16 +15,16 @@ import {
 } from "@khonsu/core/apache-arrow";
 import { holdsUuidBytes } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
-import { batchFromTyped } from "../change/fitted.ts";
-import { aborted } from "../engine/engine.ts";
-import { resolveConstant } from "../parameters.ts";
-import type { Plan } from "../query/plan.ts";
-import type { TableShape } from "../tables/table-shape.ts";
-import type { Constant } from "../text/constants.ts";
-import { columnValue } from "../values/column-value.ts";
-import { compareScalars, converted, type Scalar, valueTypeOf } from "../values/scalar.ts";
-import { columnOf, scalarAt } from "../values/scalar-column.ts";
-import { logicalTypeOf, sqlTypeOf } from "../values/sql-type.ts";
+import { batchFromTyped } from "../../batches/fitted.ts";
+import { aborted } from "../../engine/engine.ts";
+import { resolveConstant } from "../../parameters.ts";
+import type { TableShape } from "../../tables/table-shape.ts";
+import type { Constant } from "../../text/constants.ts";
+import { columnValue } from "../../values/column-value.ts";
+import { compareScalars, converted, type Scalar, valueTypeOf } from "../../values/scalar.ts";
+import { columnOf, scalarAt } from "../../values/scalar-column.ts";
+import { logicalTypeOf, sqlTypeOf } from "../../values/sql-type.ts";
+import type { Plan } from "../plan.ts";
 import type { Assignments, Comparison, DirectStatement, Expression } from "./parse-direct.ts";
 
 /** Draws the values of the columns that an INSERT omits. */
