@@ -16,6 +16,12 @@ export interface AppLine {
   readonly text: string;
 }
 
+export interface AppLogView {
+  readonly lines: readonly AppLine[];
+  /** Why the last deployment was refused, unless a later one serves. */
+  readonly refusal: string | undefined;
+}
+
 /** The fields of an error in the node's log. */
 interface FailureFields extends Partial<Pick<AppLine, "function" | "user" | "id">> {
   readonly job?: string;

@@ -1,6 +1,7 @@
 /** `khonsu get`: prints the rows of one key. */
 import { Command } from "commander";
-import { type ConsistencyFlags, readingOptions, withConsistency } from "./flags/consistency-flags.ts";
+import { readingOptions } from "../client/reading-options.ts";
+import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
 import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
 
 export function getCommand(): Command {

@@ -6,8 +6,8 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join, resolve, sep } from "node:path";
 import { messageOf } from "@khonsu/core/errors";
 import { CommandError } from "../failure.ts";
+import type { RunningNode } from "../node/running-node.ts";
 import { homeFolder } from "./home.ts";
-import type { OpenedNode } from "./open-node.ts";
 
 export interface RunningRecord {
   readonly pid: number;
@@ -42,7 +42,7 @@ export function announce(record: Omit<RunningRecord, "pid" | "processStart">, ho
  * and other nodes find it even while it waits for a majority. The node also works if that fails.
  */
 export function announceNode(
-  { folder, node }: Pick<OpenedNode, "folder" | "node">,
+  { folder, node }: { readonly folder: string; readonly node: RunningNode },
   onWarning?: (message: string) => void,
 ): void {
   const { clusterId } = node.status();

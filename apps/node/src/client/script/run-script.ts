@@ -14,8 +14,8 @@ import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "../tables/cascade-guard.ts";
 import { explainRefusal, type RefusedLoad } from "../tables/load-refusal.ts";
 import type { LocatedRows } from "../tables/refused-rows.ts";
-import { columnsOf, storedTable } from "../tables/stored-columns.ts";
-import { DEFAULT_KEY, type StoredTable, targetTable } from "../tables/target-table.ts";
+import { columnsOf, type StoredTable, storedTable } from "../tables/stored-columns.ts";
+import { DEFAULT_KEY, targetTable } from "../tables/target-table.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
 export interface RunOptions extends CascadeFlags {

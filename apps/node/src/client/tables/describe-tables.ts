@@ -12,8 +12,9 @@ import {
   type TableSummary,
 } from "@khonsu/core/tables";
 import { batchOfRows, type PlainRow, parseSchema, typeText } from "@khonsu/files/values";
-import { type ConsistencyFlags, readingOptions } from "../../commands/flags/consistency-flags.ts";
+import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
 import { keyAbsent } from "../key-absent.ts";
+import { readingOptions } from "../reading-options.ts";
 import type { StoreClient } from "../store-client.ts";
 
 const TABLES = "table: utf8, rows: int64, bytes: int64, columns: int64, primary_key: utf8, indexes: utf8";

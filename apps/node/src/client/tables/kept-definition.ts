@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { matchNames } from "@khonsu/files/internal";
 import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import { CommandError } from "../../failure.ts";
-import { defaultedColumns, type StoredTable } from "./target-table.ts";
+import type { StoredTable } from "./stored-columns.ts";
+import { defaultedColumns } from "./target-table.ts";
 
 /** Whether the table has defaults, checks or references, or is referred to. */
 export function hasRules(table: StoredTable | undefined): boolean {

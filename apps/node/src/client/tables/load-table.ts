@@ -37,8 +37,8 @@ import { CascadeGuard } from "./cascade-guard.ts";
 import { checkDeclared, hasRules, namedColumns, withStoredNames, wouldDropRules } from "./kept-definition.ts";
 import { explainRefusal, type RefusedLoad } from "./load-refusal.ts";
 import type { LocatedRows } from "./refused-rows.ts";
-import { columnsOf, storedTable } from "./stored-columns.ts";
-import { DEFAULT_KEY, type StoredTable, targetTable } from "./target-table.ts";
+import { columnsOf, type StoredTable, storedTable } from "./stored-columns.ts";
+import { DEFAULT_KEY, targetTable } from "./target-table.ts";
 
 export interface LoadHow extends TableFlags, InputFlags, CascadeFlags, Pick<ConnectionFlags, "dir"> {
   readonly append?: boolean | undefined;

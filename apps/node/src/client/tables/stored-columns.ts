@@ -1,9 +1,10 @@
 /** Finds the columns that rows have to fit when they are written to a key. */
 import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
-import { internalsOf } from "@khonsu/core/tables";
+import { internalsOf, type TableSummary } from "@khonsu/core/tables";
 import { withDefaultsOf } from "@khonsu/files/values";
-import type { StoredTable } from "./target-table.ts";
+
+export type StoredTable = Pick<TableSummary, "schema" | "definition">;
 
 /**
  * The table, if the write keeps its columns.

@@ -1,13 +1,12 @@
 /** What the reader of files has to know about the table that gets their rows. */
 import type { Field, Schema } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
-import { SQL_DEFAULT, SQL_HIDDEN, type TableSummary } from "@khonsu/core/tables";
+import { SQL_DEFAULT, SQL_HIDDEN } from "@khonsu/core/tables";
 import { sameNames, type TargetTable } from "@khonsu/files/internal";
+import type { StoredTable } from "./stored-columns.ts";
 
 /** The key column of an upsert in the stores that commands open. */
 export const DEFAULT_KEY = "id";
-
-export type StoredTable = Pick<TableSummary, "schema" | "definition">;
 
 export interface Target {
   /** The table, if the write keeps its columns. */

@@ -1,8 +1,5 @@
 /** The options of the commands that support stale reads from the reachable nodes. */
-import process from "node:process";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { ageText } from "../../client/recovery/rescue-text.ts";
-import type { ClientTransactOptions } from "../../client/store-client.ts";
 
 export interface ConsistencyFlags {
   readonly consistency?: "strict" | "available";
@@ -23,17 +20,6 @@ export function withConsistency(command: Command): Command {
         .argParser(milliseconds)
         .implies({ consistency: "available" }),
     );
-}
-
-/** The options of a read-only transaction. It prints the age of the data on standard error. */
-export function readingOptions({ consistency, maxAge }: ConsistencyFlags): ClientTransactOptions {
-  if (consistency !== "available") return { readOnly: true };
-  return {
-    readOnly: true,
-    consistency,
-    maxAge,
-    onAge: (ageMs) => process.stderr.write(`${ageText(ageMs)}\n`),
-  };
 }
 
 function milliseconds(text: string): number {

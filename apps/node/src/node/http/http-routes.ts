@@ -5,7 +5,6 @@
  * it needs a client's token even if the pages are public.
  */
 import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
-import type { ClusterReport } from "../../report/cluster-report.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { NodeStatus } from "../node-status.ts";
@@ -33,7 +32,8 @@ type ReportPath = (typeof REPORT_PATHS)[number];
 
 export interface HttpRoutesOptions {
   readonly status: () => NodeStatus;
-  readonly report: () => Promise<ClusterReport>;
+  /** The content of `/cluster.json`. */
+  readonly report: () => Promise<object>;
   readonly metrics: NodeMetrics;
   readonly pages: readonly HttpRoute[];
   /** Serves `DATA_PATHS`. Default: nothing does. */

@@ -5,14 +5,8 @@
 import type { TransactionContext } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import type { NodeResponse } from "@khonsu/transport-connect/internal";
-import type { AppLine } from "../../app/recent-lines.ts";
+import type { AppLogView } from "../../app/recent-lines.ts";
 import { type DATA_PATHS, type HttpRoute, respond } from "../../node/http/http-routes.ts";
-
-export interface AppLogView {
-  readonly lines: readonly AppLine[];
-  /** Why the last deployment was refused, unless a later one serves. */
-  readonly refusal: string | undefined;
-}
 
 export interface DataRouteOptions {
   /** Runs the body in a read-only transaction. */
