@@ -18,7 +18,7 @@ export type {
   TransactionCounters,
 } from "./node/node-status.ts";
 export type { RunningNode } from "./node/running-node.ts";
-export { type StartNodeOptions, startNode } from "./node/start-node.ts";
 // The status page that `khonsu serve` shows. An embedded node serves it if it is passed as one of its
 // `pages`.
 export { statusPage } from "./page/serve-page.ts";
+export { type StartNodeOptions, startNode } from "./server/start-node.ts";

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { clientOf, nodeOf } from "../src/certificates/holders.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
-import { startNode } from "../src/node/start-node.ts";
+import { startNode } from "../src/server/start-node.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { quickKhonsu } from "./quick-khonsu.ts";

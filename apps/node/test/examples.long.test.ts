@@ -9,8 +9,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { HELP } from "../src/help.ts";
+import { runningNodes } from "../src/home/running-nodes.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
-import { runningNodes } from "../src/start/running-nodes.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, testPath } from "./run-khonsu.ts";
 

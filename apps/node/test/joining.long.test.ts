@@ -13,13 +13,13 @@ import {
   RefusalSchema,
 } from "../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
+import { announce, announceNode } from "../src/home/running-nodes.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import { SecretReloader } from "../src/node/security/secret-reloader.ts";
 import { openChosenNode, type StartChoice } from "../src/start/choose-node.ts";
 import { clusterToJoin } from "../src/start/joining.ts";
 import { CONFIG_FILE, createNode } from "../src/start/node-folder.ts";
 import type { OpenedNode } from "../src/start/open-node.ts";
-import { announce, announceNode } from "../src/start/running-nodes.ts";
 import { welcome } from "../src/start/welcome.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { sampleStatus } from "./page/sample-status.ts";

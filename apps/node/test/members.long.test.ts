@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import { ADMIN_PATH } from "../src/node/http/admin-route.ts";
 import type { RunningNode } from "../src/node/running-node.ts";
-import { startNode } from "../src/node/start-node.ts";
+import { startNode } from "../src/server/start-node.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";

@@ -6,12 +6,12 @@ import { deleteCommand } from "../src/commands/delete.ts";
 import { exportCommand } from "../src/commands/export.ts";
 import { getCommand } from "../src/commands/get.ts";
 import { importCommand } from "../src/commands/import.ts";
-import { DEFAULT_ADDRESS } from "../src/commands/options.ts";
 import { putCommand } from "../src/commands/put.ts";
 import { scanCommand } from "../src/commands/scan.ts";
 import { statusCommand } from "../src/commands/status.ts";
 import { txnCommand } from "../src/commands/txn.ts";
 import { watchCommand } from "../src/commands/watch.ts";
+import { DEFAULT_ADDRESS } from "../src/flags/options.ts";
 import { createProgram } from "../src/program.ts";
 
 const COMMANDS = [

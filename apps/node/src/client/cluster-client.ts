@@ -1,6 +1,6 @@
 /** Connects to the cluster that is named by the flags, the environment or this machine's running nodes. */
 import type { ClusterTransaction } from "@khonsu/cluster";
-import type { ConnectionFlags } from "../commands/options.ts";
+import type { ConnectionFlags } from "../flags/options.ts";
 import { connectionOf } from "./connection.ts";
 import { reach } from "./reach.ts";
 import type { StoreClient } from "./store-client.ts";

@@ -4,10 +4,10 @@
  */
 
 import type { ClientTls } from "@khonsu/transport-connect";
-import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
+import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../flags/options.ts";
+import { addressesHere } from "../home/running-nodes.ts";
 import { readText } from "../read-text.ts";
-import { addressesHere } from "../start/running-nodes.ts";
 
 export interface Connection {
   /** The addresses of nodes, at least one. */

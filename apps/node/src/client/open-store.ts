@@ -3,8 +3,8 @@
  */
 import { readdirSync } from "node:fs";
 import type { SalvageOptions } from "@khonsu/storage-level";
-import type { ConnectionFlags } from "../commands/options.ts";
 import { CommandError } from "../failure.ts";
+import type { ConnectionFlags } from "../flags/options.ts";
 import type { StoreClient } from "./store-client.ts";
 
 export interface OpenOptions {

@@ -1,6 +1,6 @@
 /** How a command reads, given `--consistency` and `--max-age`. */
 import process from "node:process";
-import type { ConsistencyFlags } from "../commands/flags/consistency-flags.ts";
+import type { ConsistencyFlags } from "../flags/consistency-flags.ts";
 import { ageText } from "./recovery/rescue-text.ts";
 import type { ClientTransactOptions } from "./store-client.ts";
 

@@ -5,7 +5,7 @@ import { Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { internalsOf, versionOfValue } from "@khonsu/core/tables";
 import { batchOfRows, buildColumn, type PlainRow, parseSchema } from "@khonsu/files/values";
-import type { ScanFlags } from "../commands/flags/transfer-flags.ts";
+import type { ScanFlags } from "../flags/transfer-flags.ts";
 import { readingOptions } from "./reading-options.ts";
 import type { StoreClient } from "./store-client.ts";
 

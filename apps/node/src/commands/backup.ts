@@ -4,8 +4,8 @@ import { Command } from "commander";
 import type { SalvageFlags } from "../client/recovery/salvage.ts";
 import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
-import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
-import { type ConnectionFlags, withConnection } from "./options.ts";
+import { type ConsistencyFlags, withConsistency } from "../flags/consistency-flags.ts";
+import { type ConnectionFlags, withConnection } from "../flags/options.ts";
 
 export function backupCommand(): Command {
   const command = new Command("backup")

@@ -1,6 +1,6 @@
 /** `khonsu call`: calls a function of the app that the nodes run. */
 import { Command } from "commander";
-import { type ConnectionFlags, withNodes } from "./options.ts";
+import { type ConnectionFlags, withNodes } from "../flags/options.ts";
 
 interface CallFlags extends ConnectionFlags {
   readonly as?: string;

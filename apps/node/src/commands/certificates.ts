@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import type { Holder } from "../certificates/certificate-folder.ts";
 import { clientOf, initialMembersOf, nodeOf } from "../certificates/holders.ts";
-import { wholeNumber } from "./options.ts";
+import { wholeNumber } from "../flags/options.ts";
 
 interface CertificateFlags {
   readonly node: readonly Holder[];

@@ -1,6 +1,6 @@
 /** `khonsu delete`: deletes keys, all of them in one transaction. */
 import { Command } from "commander";
-import { type ConnectionFlags, withConnection } from "./options.ts";
+import { type ConnectionFlags, withConnection } from "../flags/options.ts";
 
 export function deleteCommand(): Command {
   const command = new Command("delete")
@@ -17,7 +17,7 @@ async function deleteKeys(
 ): Promise<void> {
   const [{ openStore }, { keyAbsent }] = await Promise.all([
     import("../client/open-store.ts"),
-    import("../client/key-absent.ts"),
+    import("../tables/key-absent.ts"),
   ]);
   await using store = await openStore(flags);
   const deleted = await store.transact(async (tx) => {

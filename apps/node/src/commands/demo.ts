@@ -4,7 +4,7 @@ import { extname } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FLIGHTS_MAX } from "../demo/options.ts";
 import { CommandError } from "../failure.ts";
-import { wholeNumber } from "./flags/whole-number.ts";
+import { wholeNumber } from "../flags/whole-number.ts";
 
 /** A commit waits for the network and the disks, so only many transactions in flight saturate a cluster. */
 const CLUSTER_WORKERS = 64;

@@ -3,9 +3,9 @@
 import { Command, Option } from "commander";
 import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
-import { withConsistency } from "./flags/consistency-flags.ts";
-import type { ExportFlags } from "./flags/transfer-flags.ts";
-import { compressionOption, formulasOption, withConnection, withSelection } from "./options.ts";
+import { withConsistency } from "../flags/consistency-flags.ts";
+import { compressionOption, formulasOption, withConnection, withSelection } from "../flags/options.ts";
+import type { ExportFlags } from "../flags/transfer-flags.ts";
 
 export function exportCommand(): Command {
   const command = new Command("export")

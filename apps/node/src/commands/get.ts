@@ -1,8 +1,8 @@
 /** `khonsu get`: prints the rows of one key. */
 import { Command } from "commander";
 import { readingOptions } from "../client/reading-options.ts";
-import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
-import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
+import { type ConsistencyFlags, withConsistency } from "../flags/consistency-flags.ts";
+import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "../flags/options.ts";
 
 export function getCommand(): Command {
   const command = new Command("get")
@@ -16,7 +16,7 @@ async function get(key: string, flags: ConnectionFlags & ConsistencyFlags & Outp
   const [{ openStore }, { writeBatches }, { keyAbsent }] = await Promise.all([
     import("../client/open-store.ts"),
     import("@khonsu/files"),
-    import("../client/key-absent.ts"),
+    import("../tables/key-absent.ts"),
   ]);
   await using store = await openStore(flags, { readOnly: true });
   const batch = await store.transact((tx) => tx.read(key), readingOptions(flags));

@@ -3,9 +3,9 @@
 import { Command, Option } from "commander";
 import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
-import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
-import type { ImportFlags } from "./flags/transfer-flags.ts";
-import { wholeNumber, withCascade, withConnection, withInput } from "./options.ts";
+import { wholeNumber, withCascade, withConnection, withInput } from "../flags/options.ts";
+import { type TableFlags, withDefinition } from "../flags/table-flags.ts";
+import type { ImportFlags } from "../flags/transfer-flags.ts";
 
 export function importCommand(): Command {
   const command: Command = new Command("import")

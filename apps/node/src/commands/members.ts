@@ -1,6 +1,6 @@
 /** `khonsu members`: lists the members of a cluster and changes them. */
 import { Command, InvalidArgumentError } from "commander";
-import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
+import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "../flags/options.ts";
 
 interface WaitFlags extends ConnectionFlags {
   readonly timeout: number;

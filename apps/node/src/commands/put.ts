@@ -1,6 +1,5 @@
 /** `khonsu put`: writes the rows of a file to one key. */
 import { Command, Option } from "commander";
-import { type TableFlags, withDefinition } from "./flags/table-flags.ts";
 import {
   type CascadeFlags,
   type ConnectionFlags,
@@ -9,7 +8,8 @@ import {
   withCascade,
   withConnection,
   withInput,
-} from "./options.ts";
+} from "../flags/options.ts";
+import { type TableFlags, withDefinition } from "../flags/table-flags.ts";
 
 interface PutFlags extends CascadeFlags, ConnectionFlags, InputFlags, TableFlags {
   readonly quiet?: true;

@@ -4,7 +4,7 @@ import { printable } from "@khonsu/files/printable";
 import { Command, Option } from "commander";
 import { counted } from "../counted.ts";
 import { endAtSignals } from "../ending.ts";
-import { type ConnectionFlags, withConnection } from "./options.ts";
+import { type ConnectionFlags, withConnection } from "../flags/options.ts";
 
 interface RestoreFlags extends ConnectionFlags {
   readonly exists: "fail" | "replace";

@@ -1,8 +1,8 @@
 /** `khonsu scan`: prints the rows of many keys from one snapshot, or only the keys. */
 import { Command } from "commander";
-import { withConsistency } from "./flags/consistency-flags.ts";
-import type { ScanFlags } from "./flags/transfer-flags.ts";
-import { wholeNumber, withConnection, withOutput, withSelection } from "./options.ts";
+import { withConsistency } from "../flags/consistency-flags.ts";
+import { wholeNumber, withConnection, withOutput, withSelection } from "../flags/options.ts";
+import type { ScanFlags } from "../flags/transfer-flags.ts";
 
 export function scanCommand(): Command {
   const command = new Command("scan")

@@ -55,9 +55,9 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     environment,
   ] = await Promise.all([
     import("../node/config/load.ts"),
-    import("../node/start-node.ts"),
+    import("../server/start-node.ts"),
     import("../page/serve-page.ts"),
-    import("../node/run-until-stopped.ts"),
+    import("../server/run-until-stopped.ts"),
     import("../node/config/misspelt.ts"),
     import("../node/v8-flags.ts"),
     import("../environment.ts"),

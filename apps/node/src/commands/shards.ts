@@ -2,8 +2,8 @@
 
 import { Argument, Command, InvalidArgumentError } from "commander";
 import type { MigrationCommand } from "../client/status/migrate-keys.ts";
+import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "../flags/options.ts";
 import type { AdminCommand } from "../node/http/admin-route.ts";
-import { type ConnectionFlags, wholeNumber, withAccess, withNodes } from "./options.ts";
 
 interface WaitFlags extends ConnectionFlags {
   readonly timeout: number;

@@ -1,7 +1,7 @@
 /** `khonsu sql`: runs statements of SQL, from its arguments, from standard input, or at a prompt. */
 import { Command, Option } from "commander";
 import type { SqlFlags } from "../client/sql/shell.ts";
-import { withConnection, withOutput } from "./options.ts";
+import { withConnection, withOutput } from "../flags/options.ts";
 
 const NAMES = `
 The key eu/flights is the table eu.flights, and "account/*" is all keys with this prefix. Several statements are

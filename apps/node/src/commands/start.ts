@@ -1,6 +1,6 @@
 /** `khonsu start`: runs a node without a configuration file, alone or in a cluster. */
 import { Command, Option } from "commander";
-import { wholeNumber } from "./options.ts";
+import { wholeNumber } from "../flags/options.ts";
 
 interface StartFlags {
   readonly data?: string;
@@ -89,8 +89,8 @@ async function start(flags: StartFlags): Promise<void> {
     { setV8Flags },
   ] = await Promise.all([
     import("../start/choose-node.ts"),
-    import("../node/run-until-stopped.ts"),
-    import("../start/running-nodes.ts"),
+    import("../server/run-until-stopped.ts"),
+    import("../home/running-nodes.ts"),
     import("../start/command-name.ts"),
     import("../start/welcome.ts"),
     import("../node/v8-flags.ts"),

@@ -1,7 +1,7 @@
 /** `khonsu status`: shows nodes, shards, leaders and lag. */
 import { setTimeout } from "node:timers/promises";
 import { Command } from "commander";
-import { type ConnectionFlags, wholeNumber, withNodes } from "./options.ts";
+import { type ConnectionFlags, wholeNumber, withNodes } from "../flags/options.ts";
 
 interface StatusFlags extends ConnectionFlags {
   readonly json?: true;

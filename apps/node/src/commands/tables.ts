@@ -2,8 +2,8 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { Command } from "commander";
 import type { StoreClient } from "../client/store-client.ts";
-import { type ConsistencyFlags, withConsistency } from "./flags/consistency-flags.ts";
-import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "./options.ts";
+import { type ConsistencyFlags, withConsistency } from "../flags/consistency-flags.ts";
+import { type ConnectionFlags, type OutputFlags, withConnection, withOutput } from "../flags/options.ts";
 
 type Flags = ConnectionFlags & ConsistencyFlags & OutputFlags;
 type DescribeFlags = Flags & { readonly partitions?: true };

@@ -1,6 +1,6 @@
 /** `khonsu txn`: runs a script of operations as one transaction. */
 import { Command, Option } from "commander";
-import { type CascadeFlags, type ConnectionFlags, withCascade, withConnection } from "./options.ts";
+import { type CascadeFlags, type ConnectionFlags, withCascade, withConnection } from "../flags/options.ts";
 
 interface TxnFlags extends CascadeFlags, ConnectionFlags {
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";

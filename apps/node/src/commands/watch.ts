@@ -7,7 +7,7 @@ import {
   wholeNumber,
   withConnection,
   withSelection,
-} from "./options.ts";
+} from "../flags/options.ts";
 
 interface WatchFlags extends ConnectionFlags, SelectionFlags {
   readonly only?: string;

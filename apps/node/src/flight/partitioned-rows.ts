@@ -10,7 +10,7 @@ import {
 } from "@khonsu/core/tables";
 import { sameSchema, widestSchema } from "@khonsu/core/values";
 import { fitBatch } from "@khonsu/files/values";
-import { batchesOfTable } from "../client/transfer/table-batches.ts";
+import { batchesOfTable } from "../tables/table-batches.ts";
 
 /** A key with its rows, or a partitioned table whose rows have not been read. */
 type Scanned = { readonly key: string; readonly batch: RecordBatch } | TableSummary;

@@ -18,7 +18,7 @@ import {
   type Rows,
   type SentRows,
 } from "@khonsu/flight";
-import { columnsOf, storedTable } from "../client/tables/stored-columns.ts";
+import { columnsOf, storedTable } from "../tables/stored-columns.ts";
 import { descriptorOf, keyOf, prefixOf, targetOf, textOf, ticketOf } from "./flight-names.ts";
 import { partitionedTable, partitionRows, scanTables, schemaOfPartitions } from "./partitioned-rows.ts";
 

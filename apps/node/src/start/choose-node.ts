@@ -8,10 +8,11 @@ import { join, resolve } from "node:path";
 import { codeOf } from "@khonsu/core/errors";
 import { makeDirectory, syncDirectory } from "@khonsu/storage-level/internal";
 import { CommandError } from "../failure.ts";
+import { homeFolder } from "../home/home.ts";
+import { runningNodes } from "../home/running-nodes.ts";
 import { commandName } from "./command-name.ts";
 import { givenSettings } from "./given-settings.ts";
 import { checkGuards, givenGuards, guardsOf, newSecret } from "./guards.ts";
-import { homeFolder } from "./home.ts";
 import { type ClusterToJoin, clusterToJoin } from "./joining.ts";
 import {
   createNode,
@@ -22,7 +23,6 @@ import {
   nodesIn,
 } from "./node-folder.ts";
 import { type OpenedNode, type OpenOptions, openNode } from "./open-node.ts";
-import { runningNodes } from "./running-nodes.ts";
 
 export interface StartChoice extends OpenOptions {
   /** The folder of the node; undefined for one in the home folder. */

@@ -9,10 +9,10 @@ import { codeOf, messageOf } from "@khonsu/core/errors";
 import { fetchIntroduction, type TlsIdentity } from "@khonsu/transport-connect/internal";
 import { reach } from "../client/reach.ts";
 import { CommandError } from "../failure.ts";
+import { addressesHere, runningNodes } from "../home/running-nodes.ts";
 import { readIdentity } from "../node/config/parts.ts";
 import { guardsOf } from "./guards.ts";
 import type { Guards } from "./node-folder.ts";
-import { addressesHere, runningNodes } from "./running-nodes.ts";
 
 export interface ClusterToJoin {
   readonly clusterId: string;

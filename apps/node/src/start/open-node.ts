@@ -8,8 +8,8 @@ import { loadConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import { addressOf, reachableHost } from "../node/own-address.ts";
 import type { RunningNode } from "../node/running-node.ts";
-import { startNode } from "../node/start-node.ts";
 import { statusPage } from "../page/serve-page.ts";
+import { startNode } from "../server/start-node.ts";
 import { givenSettings } from "./given-settings.ts";
 import { CONFIG_FILE, keepSecret, moveNode, SECRET_FILE } from "./node-folder.ts";
 

@@ -37,9 +37,9 @@ import { KhonsuService } from "../../../../packages/transport-connect/src/gen/kh
 import { PeerService } from "../../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
 import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
-import type { KhonsuNode } from "../../src/node/khonsu-node.ts";
-import { startNode } from "../../src/node/start-node.ts";
 import { statusPage } from "../../src/page/serve-page.ts";
+import type { KhonsuNode } from "../../src/server/khonsu-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import type greeter from "../app/greeter.ts";
 import { USERS, userToken, writeUserKey } from "../app/users.ts";

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { RunningNode } from "../../src/node/running-node.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 const COMMON = { cluster: "addresses", placement: { shards: 2 }, log: { level: "fatal" } } as const;
 const batch = (value: number): RecordBatch => tableFromArrays({ value: Int32Array.of(value) }).batches[0]!;

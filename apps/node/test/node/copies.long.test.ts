@@ -11,7 +11,7 @@ import {
   encodeRecord,
 } from "../../../../packages/cluster/src/directory/membership/node-record.ts";
 import { freePorts } from "../../src/launcher/free-ports.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 const LONG_TIMEOUTS = { timeout: 30_000 };

@@ -10,7 +10,7 @@ import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { EtcdProcesses, hasEtcd } from "../../../../packages/consensus-etcd/test/etcd/etcd-processes.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 import { runKhonsu } from "../run-khonsu.ts";
 import { LocalCluster } from "./local-cluster.ts";
 

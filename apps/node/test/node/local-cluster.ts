@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { RunningNode } from "../../src/node/running-node.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 export class LocalCluster {
   readonly configs: readonly NodeConfigInput[];

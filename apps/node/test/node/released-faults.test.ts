@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../src/launcher/free-ports.ts";
 import type { NodeConfigInput } from "../../src/node/config/schema.ts";
 import type { RunningNode } from "../../src/node/running-node.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 interface Stored {
   readonly cluster: string;

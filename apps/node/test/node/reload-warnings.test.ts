@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SecretReloader } from "../../src/node/security/secret-reloader.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 test("the status warns of an unusable file of tokens or of the secret until it is mended", async () => {
   const folder = mkdtempSync(join(tmpdir(), "khonsu-warnings-"));

@@ -9,7 +9,7 @@ import { afterAll, expect, test, vi } from "vitest";
 import { makeCa, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
 import { readIdentity } from "../../src/node/config/parts.ts";
 import { TlsReloader } from "../../src/node/security/tls-reloader.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "khonsu-renewal-"));
 const files = { certificate: join(folder, "node.pem"), key: join(folder, "node-key.pem") };

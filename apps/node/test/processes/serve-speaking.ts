@@ -4,7 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { loadConfig } from "../../src/node/config/load.ts";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 
 const { values } = parseArgs({
   options: { config: { type: "string" }, speaks: { type: "string", default: "1-1" } },

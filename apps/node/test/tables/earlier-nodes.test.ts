@@ -2,7 +2,7 @@
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
-import { startNode } from "../../src/node/start-node.ts";
+import { startNode } from "../../src/server/start-node.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 
 const Sale = rowType({ id: new Int32() }, { key: "id", partitionBy: ["id"], partitions: 2 });

@@ -1,7 +1,7 @@
 /** Lets `backup` and `export` read without a majority, and reports the data that their result may lack. */
 import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/printable";
-import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
+import type { ConsistencyFlags } from "../../flags/consistency-flags.ts";
 import type { RescueReport, StoreClient } from "../store-client.ts";
 import { missingText, rescueLines } from "./rescue-text.ts";
 

@@ -8,13 +8,13 @@ import type { LocationOf, TargetTable } from "@khonsu/files/internal";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/values";
 import colors from "picocolors";
-import type { CascadeFlags } from "../../commands/options.ts";
 import { CommandError } from "../../failure.ts";
+import type { CascadeFlags } from "../../flags/options.ts";
+import { columnsOf, type StoredTable, storedTable } from "../../tables/stored-columns.ts";
 import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "../tables/cascade-guard.ts";
 import { explainRefusal, type RefusedLoad } from "../tables/load-refusal.ts";
 import type { LocatedRows } from "../tables/refused-rows.ts";
-import { columnsOf, type StoredTable, storedTable } from "../tables/stored-columns.ts";
 import { DEFAULT_KEY, targetTable } from "../tables/target-table.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 

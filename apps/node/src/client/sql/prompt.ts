@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describeFailure } from "../../failure.ts";
-import { homeFolder } from "../../start/home.ts";
+import { homeFolder } from "../../home/home.ts";
 import type { Shell } from "./shell.ts";
 
 const HISTORY_MAX = 1000;

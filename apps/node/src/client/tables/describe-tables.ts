@@ -12,8 +12,8 @@ import {
   type TableSummary,
 } from "@khonsu/core/tables";
 import { batchOfRows, type PlainRow, parseSchema, typeText } from "@khonsu/files/values";
-import type { ConsistencyFlags } from "../../commands/flags/consistency-flags.ts";
-import { keyAbsent } from "../key-absent.ts";
+import type { ConsistencyFlags } from "../../flags/consistency-flags.ts";
+import { keyAbsent } from "../../tables/key-absent.ts";
 import { readingOptions } from "../reading-options.ts";
 import type { StoreClient } from "../store-client.ts";
 

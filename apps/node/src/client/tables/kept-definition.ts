@@ -1,9 +1,9 @@
 /** Decides what the flags that declare a table mean for one that exists. A load never drops a rule. */
 import { isDeepStrictEqual } from "node:util";
 import { matchNames } from "@khonsu/files/internal";
-import type { TableFlags } from "../../commands/flags/table-flags.ts";
 import { CommandError } from "../../failure.ts";
-import type { StoredTable } from "./stored-columns.ts";
+import type { TableFlags } from "../../flags/table-flags.ts";
+import type { StoredTable } from "../../tables/stored-columns.ts";
 import { defaultedColumns } from "./target-table.ts";
 
 /** Whether the table has defaults, checks or references, or is referred to. */

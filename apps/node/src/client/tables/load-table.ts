@@ -28,16 +28,16 @@ import {
 } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { parseSchema, withCheckedText } from "@khonsu/files/values";
-import type { TableFlags } from "../../commands/flags/table-flags.ts";
-import type { CascadeFlags, ConnectionFlags, InputFlags } from "../../commands/options.ts";
+import type { CascadeFlags, ConnectionFlags, InputFlags } from "../../flags/options.ts";
+import type { TableFlags } from "../../flags/table-flags.ts";
 import type { Phase, Progress } from "../../progress.ts";
+import { columnsOf, type StoredTable, storedTable } from "../../tables/stored-columns.ts";
 import { lacksStore } from "../open-store.ts";
 import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "./cascade-guard.ts";
 import { checkDeclared, hasRules, namedColumns, withStoredNames, wouldDropRules } from "./kept-definition.ts";
 import { explainRefusal, type RefusedLoad } from "./load-refusal.ts";
 import type { LocatedRows } from "./refused-rows.ts";
-import { columnsOf, type StoredTable, storedTable } from "./stored-columns.ts";
 import { DEFAULT_KEY, targetTable } from "./target-table.ts";
 
 export interface LoadHow extends TableFlags, InputFlags, CascadeFlags, Pick<ConnectionFlags, "dir"> {

@@ -7,7 +7,7 @@ import { codeOf } from "@khonsu/core/errors";
 import { conformGiven, keyNameOf, RuledTable, SQL_HIDDEN } from "@khonsu/core/tables";
 import { describeKey, keyColumnIndex, keysIn } from "@khonsu/core/values";
 import type { LocationOf } from "@khonsu/files/internal";
-import type { StoredTable } from "./stored-columns.ts";
+import type { StoredTable } from "../../tables/stored-columns.ts";
 
 export interface LocatedRows {
   readonly batch: RecordBatch;

@@ -3,7 +3,7 @@ import type { Field, Schema } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
 import { SQL_DEFAULT, SQL_HIDDEN } from "@khonsu/core/tables";
 import { sameNames, type TargetTable } from "@khonsu/files/internal";
-import type { StoredTable } from "./stored-columns.ts";
+import type { StoredTable } from "../../tables/stored-columns.ts";
 
 /** The key column of an upsert in the stores that commands open. */
 export const DEFAULT_KEY = "id";

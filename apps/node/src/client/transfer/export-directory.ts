@@ -15,11 +15,11 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
 import { concatWidening } from "@khonsu/core/values";
 import { FileError, readBatches, writeBatches, writeFile } from "@khonsu/files";
-import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
+import type { ExportFlags } from "../../flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
+import { batchesOfTable, type FoundTable, findTables } from "../../tables/table-batches.ts";
 import { toScanOptions } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
-import { batchesOfTable, type FoundTable, findTables } from "./table-batches.ts";
 import type { Exported } from "./write-snapshot.ts";
 
 interface Entry {

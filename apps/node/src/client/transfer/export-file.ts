@@ -10,13 +10,13 @@ import { isSystemTable } from "@khonsu/core/internal";
 import { writeBatches, writeFile } from "@khonsu/files";
 import { formatOf, print, STANDARD } from "@khonsu/files/internal";
 import { commonMetadata } from "@khonsu/files/values";
-import type { ExportFlags } from "../../commands/flags/transfer-flags.ts";
 import { atEnd } from "../../ending.ts";
 import { CommandError } from "../../failure.ts";
+import type { ExportFlags } from "../../flags/transfer-flags.ts";
 import type { Phase, Progress } from "../../progress.ts";
+import { batchesOfTable, type FoundTable, findTables } from "../../tables/table-batches.ts";
 import { toScanOptions, withKey } from "../scan-store.ts";
 import type { StoreClient } from "../store-client.ts";
-import { batchesOfTable, type FoundTable, findTables } from "./table-batches.ts";
 import { type Counts, type Exported, writeSnapshot } from "./write-snapshot.ts";
 
 type Options = Pick<

@@ -12,14 +12,14 @@ import {
 } from "@khonsu/files/internal";
 import { printable } from "@khonsu/files/printable";
 import { parseSchema } from "@khonsu/files/values";
-import { type TextFlags, textFlags } from "../../commands/flags/text-flags.ts";
-import type { ImportFlags } from "../../commands/flags/transfer-flags.ts";
+import { type TextFlags, textFlags } from "../../flags/text-flags.ts";
+import type { ImportFlags } from "../../flags/transfer-flags.ts";
 import type { Progress } from "../../progress.ts";
+import { columnsOf, type StoredTable, storedTable } from "../../tables/stored-columns.ts";
 import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "../tables/cascade-guard.ts";
 import { explainRefusal } from "../tables/load-refusal.ts";
 import type { LocatedRows } from "../tables/refused-rows.ts";
-import { columnsOf, type StoredTable, storedTable } from "../tables/stored-columns.ts";
 import { DEFAULT_KEY, targetTable } from "../tables/target-table.ts";
 import { listOfExport, readExported } from "./export-directory.ts";
 import { noteKey, sourceOf } from "./import-note.ts";

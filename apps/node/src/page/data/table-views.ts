@@ -10,7 +10,7 @@ import {
   type TableMetadata,
 } from "@khonsu/core/tables";
 import { batchOf, columnReaders, toText, typeText } from "@khonsu/files/values";
-import { keyAbsent } from "../../client/key-absent.ts";
+import { keyAbsent } from "../../tables/key-absent.ts";
 
 export interface TablesView {
   readonly tables: readonly { readonly name: string; readonly rows: number; readonly bytes: number }[];

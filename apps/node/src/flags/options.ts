@@ -1,9 +1,9 @@
 /** The options that several commands share: the location of the data, and the format of the rows. */
 import type { Compression } from "@khonsu/files";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { delimiterOption, type TextFlags, withText } from "./flags/text-flags.ts";
+import { delimiterOption, type TextFlags, withText } from "./text-flags.ts";
 
-export { wholeNumber } from "./flags/whole-number.ts";
+export { wholeNumber } from "./whole-number.ts";
 
 /** The options that specify where the data is and how to connect. */
 export interface ConnectionFlags {

@@ -1,10 +1,10 @@
 /** Starts a node in the current process, for programs that embed one. */
 import type { ProtocolRange } from "@khonsu/transport-connect/internal";
 import type { NodeConfigInput } from "../deprecated.ts";
-import { resolveConfig } from "./config/load.ts";
-import type { HttpRoute } from "./http/http-routes.ts";
+import { resolveConfig } from "../node/config/load.ts";
+import type { HttpRoute } from "../node/http/http-routes.ts";
+import type { RunningNode } from "../node/running-node.ts";
 import { KhonsuNode } from "./khonsu-node.ts";
-import type { RunningNode } from "./running-node.ts";
 
 export interface StartNodeOptions {
   /**

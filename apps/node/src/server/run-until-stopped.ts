@@ -3,7 +3,7 @@
  * process immediately.
  */
 import { flushCompileCache } from "node:module";
-import type { RunningNode } from "./running-node.ts";
+import type { RunningNode } from "../node/running-node.ts";
 
 /**
  * Calls `onServing` once the node serves. Ends the process when the node has stopped.

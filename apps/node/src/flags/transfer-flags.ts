@@ -1,7 +1,7 @@
 /** The options of `khonsu scan`, `export` and `import`, for the commands and for the code that runs them. */
 
-import type { CascadeFlags, ConnectionFlags, InputFlags, OutputFlags, SelectionFlags } from "../options.ts";
 import type { ConsistencyFlags } from "./consistency-flags.ts";
+import type { CascadeFlags, ConnectionFlags, InputFlags, OutputFlags, SelectionFlags } from "./options.ts";
 
 export interface ScanFlags extends ConnectionFlags, ConsistencyFlags, OutputFlags, SelectionFlags {
   readonly limit?: number;
