@@ -36,15 +36,17 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
 }
 
 const REMEMBERED_BYTES_MAX = 2 ** 17;
-/** A transaction may put and delete rows of several tables. */
-const REMEMBERED_LISTS = 16;
+/** A batch of calls writes several tables in each partition of its shard, and each has a list or two. */
+const REMEMBERED_LISTS = 256;
+const ALL_REMEMBERED_BYTES_MAX = 2 ** 21;
+/** The newest one is last, and is the likeliest to be needed. */
 const recent: { bytes: Uint8Array; readonly list: RowList; awaitsEntry: boolean }[] = [];
-let oldest = 0;
+let recentBytes = 0;
 
 /** The rows of a change. A replica needs them to certify the change, to lock its rows and to apply it. */
 export function listOf(bytes: Uint8Array): RowList {
-  for (const each of recent) if (each.bytes === bytes) return each.list;
-  const equal = recent.find((each) => each.awaitsEntry && areEqual(each.bytes, bytes));
+  for (let i = recent.length - 1; i >= 0; i--) if (recent[i]!.bytes === bytes) return recent[i]!.list;
+  const equal = recent.findLast((each) => each.awaitsEntry && areEqual(each.bytes, bytes));
   if (equal === undefined) return rememberList(bytes, new RowList(bytes), false);
   equal.bytes = bytes;
   equal.awaitsEntry = false;
@@ -59,9 +61,11 @@ export function listOf(bytes: Uint8Array): RowList {
  */
 export function rememberList(bytes: Uint8Array, list: RowList, awaitsEntry = true): RowList {
   if (bytes.length > REMEMBERED_BYTES_MAX) return list;
-  recent[oldest] = { bytes, list, awaitsEntry };
-  oldest = (oldest + 1) % REMEMBERED_LISTS;
-  return list;
+  recentBytes += bytes.length;
+  for (let count = recent.push({ bytes, list, awaitsEntry }); ; count--) {
+    if (count <= REMEMBERED_LISTS && recentBytes <= ALL_REMEMBERED_BYTES_MAX) return list;
+    recentBytes -= recent.shift()!.bytes.length;
+  }
 }
 
 /** Records of one table begin alike, so their ends are compared first. */
