@@ -135,8 +135,12 @@ export class ClusterNode {
       self,
       leaderOf,
       clockOf: (shard) => this.#hosted.get(shard)?.replica.log.machine.clock,
-      readLocally: (shard, at, read, epoch) =>
-        this.#isClosed ? undefined : this.#hosted.get(shard)?.replica.readLocally(at, read, epoch),
+      readLocally: (shard, at, read, epoch) => {
+        const replica = at === undefined ? this.#ledHere(shard) : this.#hosted.get(shard)?.replica;
+        return this.#isClosed
+          ? undefined
+          : replica?.readLocally(at ?? replica.log.machine.clock, read, epoch);
+      },
       predictLocally: (id) =>
         this.#isClosed ? undefined : this.#hosted.get(id.home)?.replica.predictLocally(id),
       onClockSkew: () => this.clock.doubt(),

@@ -38,16 +38,18 @@ export interface Prediction {
   read(read: RowsRead, epoch: number | undefined): LocalValue | undefined;
 }
 
-/** @internal */
+/** @param at undefined for the shard's clock, which only its leader offers @internal */
 export type LocalRead = (
   shard: number,
-  at: CommitTimestamp,
+  at: CommitTimestamp | undefined,
   read: RowsRead,
   epoch: number | undefined,
 ) => LocalValue | undefined;
 
 /** No commit can change what the read finds in it any more. @internal */
 export interface LocalValue {
+  /** The timestamp at which it was read. */
+  readonly at: CommitTimestamp;
   readonly version: VersionIdentity;
   readonly value: ShardValue;
   /** False once the replica has given up this version, or its keys. */

@@ -170,7 +170,7 @@ export class ShardReplica {
     const { state } = machine.migration;
     const isKept = () =>
       log.machine === machine && at >= machine.versions.gcThreshold && machine.migration.state === state;
-    return { version: found.version, value: found.value, isKept };
+    return { at, version: found.version, value: found.value, isKept };
   }
 
   /** See `ShardAccess.predictLocally`. */

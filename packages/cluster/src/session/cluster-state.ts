@@ -650,6 +650,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */
   fetchCells(read: RowsRead): MaybePromise<FoundCells> {
+    if (this.reads.requests === 0) this.#takeLocalSnapshot(read);
     const local = this.readLocally(read);
     const found = local && findCells(local.value, read);
     if (found !== undefined) {
@@ -660,6 +661,22 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (prefetched !== undefined) this.noteRead();
     const fetched = prefetched ?? this.fetchRows(this.withFormat(read));
     return fetched.then((found) => withCells(found, this.host));
+  }
+
+  /**
+   * TX-67: the snapshot that a first read would get from a leader in this process, without that request. A
+   * read-only transaction makes the request, since its read index spares it the validation.
+   */
+  #takeLocalSnapshot(read: RowsRead): void {
+    if (this.isolation !== "serializable" || this.isReadOnly || this.#checksReads) return;
+    if (this.snapshot !== undefined || this.#follows !== undefined || this.prefetch !== undefined) return;
+    const { shards } = this.host;
+    const keys = this.followKeys();
+    const shard = (keys ?? shards.placement).shardOf(read.key);
+    const local =
+      this.#isWithinConfinement(read.key) &&
+      shards.readLocally?.(shard, undefined, read, keys?.epochOf(shard));
+    if (local) this.adoptSnapshot(shard, local.at, [read]);
   }
 
   /** See `ShardAccess.readLocally`. The caller records what it reads. */

@@ -115,6 +115,22 @@ test("a table is opened once, and an update sends only its key and the assigned 
     expect([opened.mock.calls.length, encoded.mock.calls[0]![1]]).toEqual([1, cells]);
   }));
 
+test("a writer on the leader takes its snapshot without a request, and its reads are still checked", () =>
+  inNode(async (transact) => {
+    const served = vi.spyOn(ShardReplica.prototype, "serve");
+    const notes: unknown[] = [];
+    await transact(async (tx) => {
+      const items = tx.table("t", Item);
+      notes.push((await items.get([1, "x"]))!.note);
+      if (notes.length === 1) {
+        expect(served).not.toHaveBeenCalled();
+        await transact((rival) => rival.table("t", Item).update([1, "x"], { note: "new" }));
+      }
+      await items.update([2, "x"], { size: 9 });
+    });
+    expect(notes).toEqual(["n1", "new"]);
+  }));
+
 test("the leader applies the rows that its session has encoded, and a follower decodes the same", () =>
   inNode(async (transact) => {
     const given = vi.spyOn(RowList, "ofEncoded");
