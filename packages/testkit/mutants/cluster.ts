@@ -183,7 +183,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-21-not-validated",
     description: "A strict read-only transaction is not validated.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/commit/validate-reads.ts"),
     search: 'if (responses.some(({ kind }) => kind === "outdated")) {',
     replace: 'if (responses.some(({ kind }) => kind !== "outdated" && kind !== "valid")) {',
     profile: "readers",
@@ -199,7 +199,7 @@ const CLIENTS: readonly Mutant[] = [
   {
     name: "tx-22-two-requests",
     description: "A transaction with two requests is exempt from validation, like one with a single request.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/commit/validate-reads.ts"),
     search: "reads.requests <= 1 && (tx.isFresh",
     replace: "reads.requests <= 2 && (tx.isFresh",
     also: [

@@ -142,7 +142,7 @@ const mutants: readonly Mutant[] = [
     name: "pt-10-baseline-lost",
     trial: clusterTrial,
     description: "Under read committed a client writes a row that a conversion has moved since its read.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/commit/commit-writes.ts"),
     search: "  tx.usedLayouts?.checkBaselines();\n",
     replace: "",
   },

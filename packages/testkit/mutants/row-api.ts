@@ -38,8 +38,8 @@ const mutants: readonly Mutant[] = [
     name: "rw-11-cluster-ignores-row-reads",
     description:
       "In a cluster under read committed, a write of the whole table is not based on reads of its rows.",
-    file: session("cluster-state.ts"),
-    search: "(this.reads.rows.firstVersion(key) ?? basis)",
+    file: session("read-baselines.ts"),
+    search: "(reads.rows.firstVersion(key) ?? basis)",
     replace: "basis",
   },
   {

@@ -220,7 +220,7 @@ const mutants: readonly Mutant[] = [
     trial: transferTrial("TX-22"),
     description:
       "A strict reader is not validated if its first read omitted a value, whatever else it reads.",
-    file: cluster("session/commit.ts"),
+    file: cluster("session/commit/validate-reads.ts"),
     search: " && reads.areAllOf(tx.freshKey)",
     replace: "",
   },

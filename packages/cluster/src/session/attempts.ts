@@ -12,7 +12,8 @@ import type { RowsRead } from "../shard/transaction.ts";
 import { backoff, jittered, pause } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
-import { commitReadOnly } from "./commit.ts";
+import { CommitAttempt } from "./commit/commit-attempt.ts";
+import { commitReadOnly } from "./commit/validate-reads.ts";
 import { AdvisoryLockClient } from "./locks/advisory-lock-client.ts";
 import { ClaimClient } from "./locks/claim-client.ts";
 import { footprintOf, ownShardOf } from "./locks/lock-names.ts";
@@ -182,7 +183,7 @@ export class ClusterAttempts
     if (this.#lock !== undefined) return this.#commitWithLock(state, this.#lock, abort);
     if (!this.#mayYield || this.host.advisoryLocks.isEmpty || !this.#isBlocking(state))
       return this.host.commit(state, abort);
-    state.refusal = "busy";
+    CommitAttempt.begin(state).refusal = "busy";
     return Promise.reject(new ClusterError("KHONSU_WRITE_CONFLICT", YIELDED, { retryable: true }));
   }
 
@@ -196,9 +197,8 @@ export class ClusterAttempts
     lock: AdvisoryLockClient,
     abort: AbortScope | undefined,
   ): Promise<CommitTimestamp> {
-    state.claim = this.#claim?.current;
-    state.lockToken = lock.tokenForId();
-    const timestamp = await this.host.commit(state, abort);
+    const held = { claim: this.#claim?.current, lockToken: lock.tokenForId() };
+    const timestamp = await this.host.commit(state, abort, held);
     this.end();
     return timestamp;
   }
@@ -231,7 +231,7 @@ export class ClusterAttempts
     // An idle shard has an old clock, and its snapshot may be too old for a busy shard.
     if (error.code === "KHONSU_SNAPSHOT_TOO_OLD") this.#wasTooOld = true;
     this.#hasFailedValidation =
-      error.code === "KHONSU_SERIALIZATION_FAILURE" && this.#last!.refusal === undefined;
+      error.code === "KHONSU_SERIALIZATION_FAILURE" && this.#last!.commitAttempt?.refusal === undefined;
     return true;
   }
 
@@ -274,10 +274,10 @@ export class ClusterAttempts
     const endedAt = this.runtime.now();
     const certification = last.certifiedSnapshot === undefined ? "denied" : "granted";
     this.#history = afterFailure(this.#history, {
-      loss: last.refusal ?? (this.#hasFailedValidation ? "invalid" : undefined),
+      loss: last.commitAttempt?.refusal ?? (this.#hasFailedValidation ? "invalid" : undefined),
       begunAt: this.#begunAt,
       endedAt,
-      runMs: endedAt - this.#bodyBegunAt - last.heldMs,
+      runMs: endedAt - this.#bodyBegunAt - (last.commitAttempt?.heldMs ?? 0),
       hasWrites: last.writes.entries.length > 0,
       isSerializable: last.isolation === "serializable",
       certification: this.#wantedCertification ? certification : undefined,

@@ -11,11 +11,12 @@ import { toBatch } from "@khonsu/core/values";
 import type { RangeRequest } from "../shard/read.ts";
 import { byCodeUnits } from "../shard/transaction.ts";
 import { pause } from "../time/pause.ts";
-import { type ClusterState, KeysMoved, toSeen } from "./cluster-state.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { ScannedKeys } from "./locks/read-ranges.ts";
 import { valueOfTable } from "./partitions/table-values.ts";
-import { holds, type Part, partsOf } from "./parts.ts";
+import { holds, KeysMoved, type Part, partsOf } from "./parts.ts";
 import type { SeenKey } from "./read-log.ts";
+import { toSeen } from "./read-log.ts";
 
 /** The maximum number of keys that a scan fetches from a shard at a time. */
 const PAGE_KEYS = 256;
@@ -179,7 +180,7 @@ class ShardCursor {
     this.#hasFetched = true;
     this.#state.followKeys();
     for (const each of seen) {
-      this.#state.noteOwnRead(each.key);
+      this.#state.baselines?.noteOwnRead(each.key);
       if (each.definition !== undefined) this.#state.tables.noteValue(each.key, each);
     }
     reads.addRange(this.#part, covered);

@@ -1,11 +1,4 @@
-/**
- * The state shared by the handles of one transaction: its reads, its writes and its snapshot. The first read
- * takes the snapshot from the shard that it reads, and another shard may make it advance. Under read
- * committed there is no snapshot, and each read sees the newest version.
- */
-
 import type { TransactionId } from "@khonsu/2pc";
-
 import {
   checkKey,
   type IsolationLevel,
@@ -14,7 +7,6 @@ import {
   type WantedPartitioning,
 } from "@khonsu/core";
 
-import type { Baselines } from "@khonsu/core/internal";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import {
@@ -31,30 +23,36 @@ import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@kh
 import type { KeyValue, StoredValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../placement/placement.ts";
-import type { OwnClaim } from "../ports/claim-request.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator, LocalValue, Prediction } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { TABLES_VERSION } from "../shard/feature-versions.ts";
-import type { ReadEntry, ReadRequest } from "../shard/read.ts";
+import type { ReadRequest } from "../shard/read.ts";
 import { type FoundCells, type FoundRows, findCells } from "../shard/tables/table-queries.ts";
-import type { PointRead, RowsRead } from "../shard/transaction.ts";
+import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { FirstReads, type ReadResponse, standsAt } from "./first-reads.ts";
+import type { ReadResponse } from "./first-reads.ts";
 import { Layouts } from "./partitions/layouts.ts";
-import { holds, type Part, partitionedBy, partOf } from "./parts.ts";
-import { type Basis, isPresent, ReadLog, type SeenKey } from "./read-log.ts";
+import { holds, KeysMoved, type Part, partitionedBy, partOf } from "./parts.ts";
+import { ReadBaselines } from "./read-baselines.ts";
+import { isPresent, ReadLog, type SeenKey, toSeen } from "./read-log.ts";
 import { probeVersion, reportedFeatures, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { GuardLog } from "./rules/guard-log.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
-import { CurrentSnapshot, type ReadCheck } from "./snapshots/current-snapshot.ts";
-import { RENEWED_FROM_MS, renewLease } from "./snapshots/lease-renewal.ts";
-import { type RescueSnapshot, takeRescueSnapshot } from "./snapshots/rescue-snapshot.ts";
-import { type StaleSnapshot, takeStaleSnapshot, timeIn, unavailable } from "./snapshots/stale-snapshot.ts";
+import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
+import { SnapshotLease } from "./snapshots/lease-renewal.ts";
+import {
+  FixedSnapshot,
+  NewestReader,
+  type ReadCheck,
+  type SnapshotReader,
+} from "./snapshots/snapshot-reader.ts";
+import { type StaleOptions, StaleReader } from "./snapshots/stale-reader.ts";
+import { unavailable } from "./snapshots/stale-snapshot.ts";
 import type { TransactionStart } from "./snapshots/transaction-start.ts";
 import type { KnownTables } from "./tables/known-tables.ts";
 import { ownValue } from "./tables/own-metadata.ts";
@@ -81,14 +79,6 @@ export interface CertifiedSnapshot {
  */
 export type Consistency = "strict" | "snapshot" | "available";
 
-/**
- * Keys have moved to another shard since the client last learned their location. The client now knows the new
- * one.
- */
-export class KeysMoved extends Error {
-  override readonly name = "KeysMoved";
-}
-
 /** The services that a transaction needs from its session. */
 export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   readonly coordinator: CommitCoordinator;
@@ -104,13 +94,10 @@ export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   randomId(): number;
 }
 
-export interface ClusterStateOptions {
+export interface ClusterStateOptions extends StaleOptions {
   readonly id: string;
   readonly isolation: IsolationLevel;
   readonly consistency: Consistency;
-  /** How old the data of an "available" transaction may be, in milliseconds. Default: no limit. */
-  readonly maxAgeMs: number | undefined;
-  readonly isRescue?: boolean;
   readonly isReadOnly: boolean;
   readonly policy: ConflictPolicy;
   /** The snapshot is at or above this timestamp, which the session has seen. */
@@ -133,6 +120,17 @@ export interface PrefetchedReads {
   row(read: RowsRead): Promise<FoundRows> | undefined;
 }
 
+/** How far its commit has come (`commit-attempt.ts`). */
+export interface CommitProgress {
+  /** The id of a request that was sent and has no response yet. */
+  readonly pending: TransactionId | undefined;
+  /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
+  readonly refusal: "conflict" | "busy" | undefined;
+  /** How long it has waited for the claims of other transactions, in milliseconds. */
+  readonly heldMs: number;
+  readonly ignoredKeys: readonly string[];
+}
+
 interface SetWriteOptions {
   readonly expected?: CommitTimestamp | undefined;
   readonly ownsDefinition?: boolean;
@@ -151,8 +149,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   snapshot: CommitTimestamp | undefined = undefined;
   readonly beforeStart: CommitTimestamp;
   readonly start: TransactionStart;
-  /** Whether the commit took the snapshot only to check `reads.peeked`, so that no write is based on it. */
-  isBlind = false;
+  readonly lease: SnapshotLease;
+  /** Only under read committed. */
+  readonly baselines: ReadBaselines | undefined;
   /** The largest timestamp that the transaction has seen. */
   observed: CommitTimestamp;
   /** Whether the only request to a shard was served after a read index. */
@@ -163,28 +162,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   scannedKeys: Map<string, SeenKey> | undefined = undefined;
   /** Set if the snapshot was certified before the transaction began. */
   certifiedSnapshot: CertifiedSnapshot | undefined = undefined;
-  ignoredKeys: readonly string[] = [];
-  /** Set if it has lost to another transaction: one that had committed, or the holder of a lock or claim. */
-  refusal: "conflict" | "busy" | undefined = undefined;
-  /** How long its commit has waited for the claims of other transactions, in milliseconds. */
-  heldMs = 0;
-  /** The random part of its next id, by which the commit releases an advisory lock (TX-33). */
-  lockToken: number | undefined = undefined;
-  /** Its own claim, if it has one (TX-56). */
-  claim: OwnClaim | undefined = undefined;
   /** Whether `load` has written rows that are already stored in a shard. */
   hasUploads = false;
-  /**
-   * False once its commit uploads rows, since a piece may be too small for such a record. Also false once the
-   * commit has advanced the snapshot, at which a table may have other columns.
-   */
-  sendsPartialRecords = true;
   /** Set for an attempt after a conflict. */
   prefetch: PrefetchedReads | undefined = undefined;
   /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */
   localTables: Map<string, object> | undefined = undefined;
-  /** Set while it commits. */
-  commitAttempt: { readonly pending: TransactionId | undefined } | undefined = undefined;
+  /** Undefined until it begins to commit. */
+  commitAttempt: CommitProgress | undefined = undefined;
   /** The commit whose result it reads before that is decided (TX-70). */
   #follows: Prediction | undefined = undefined;
   /** Undefined until it writes a table that may have rules. */
@@ -195,25 +180,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   confinement: { readonly partition: string; readonly onLeave: () => never } | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
   #options: ClusterStateOptions;
-  /** TX-59: `transact` instead runs a serializable body again, since its commit checks the reads. */
-  readonly #checksReads: boolean;
+  readonly #reader: SnapshotReader;
   #current: CurrentSnapshot | undefined = undefined;
-  /** The reads in progress that take the snapshot. */
-  #firstReads: FirstReads | undefined = undefined;
-  /** The stale snapshot of an "available" transaction, which its first read takes. */
-  #taking: Promise<StaleSnapshot> | undefined = undefined;
-  staleSnapshot: StaleSnapshot | undefined = undefined;
-  /** The same as `staleSnapshot`, in a rescue. */
-  rescue: RescueSnapshot | undefined = undefined;
-  /** The times of the first and the last read, by the runtime's clock. */
-  #firstReadAt: number | undefined = undefined;
-  #lastReadAt = 0;
-  /** The keys of which the program may have seen a newer version than the one that writes are based on. */
-  #outdatedKeys: Set<string> | undefined = undefined;
-  #isRenewed = false;
   #openRequests = 0;
-  /** Under read committed, the timestamp of the first read in each shard. */
-  #firstReadTimes: Map<number, CommitTimestamp> | undefined = undefined;
   #tables: TableReads | undefined = undefined;
   #rowRequests: RowRequests | undefined = undefined;
 
@@ -229,14 +198,34 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.policy = options.policy;
     this.observed = options.observed;
     this.start = options.start;
-    const isUnchecked =
-      this.isolation === "serializable" ? options.isManaged : this.isolation === "read-committed";
-    this.#checksReads = this.consistency === "strict" && !isUnchecked;
+    this.lease = new SnapshotLease(this);
+    this.baselines = this.isolation === "read-committed" ? new ReadBaselines(this) : undefined;
+    this.#reader = this.#chooseReader(options);
   }
 
+  #chooseReader(options: ClusterStateOptions): SnapshotReader {
+    if (this.consistency === "available") return new StaleReader(this, options);
+    if (this.consistency === "snapshot") return new FixedSnapshot(this, "exact");
+    if (this.isolation === "read-committed") return new NewestReader(this);
+    // TX-59: the commit checks the reads, and `transact` runs the body again if they were outdated.
+    if (this.isolation === "serializable" && options.isManaged) return new FixedSnapshot(this, "at-least");
+    return this.current;
+  }
+
+  /** The reader, or else what advances the snapshot for the commit (TX-62). */
   get current(): CurrentSnapshot {
     this.#current ??= new CurrentSnapshot(this);
     return this.#current;
+  }
+
+  /** Only for an "available" transaction. */
+  get stale(): StaleReader | undefined {
+    return this.#reader instanceof StaleReader ? this.#reader : undefined;
+  }
+
+  /** Whether a read may make the snapshot advance (TX-61). */
+  get #checksReads(): boolean {
+    return this.#reader === this.#current;
   }
 
   /**
@@ -275,22 +264,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (given?.kind === "delete") return undefined;
     if (given?.kind === "put") return ownValue(this, key, applyIntent(given, undefined)!);
     const intent = given?.kind === "merge" ? frozen(given, key) : given;
-    this.noteOwnRead(key);
+    this.baselines?.noteOwnRead(key);
     const { value } = await this.committed(key, isLookup);
     // The key and the definition decide how the rows are merged.
     const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
     return applyIntent(intent, mayHaveKey ? await this.tables.withMetadata(key, value) : value);
-  }
-
-  /** Own rows hide committed ones from a whole read. A rollback forgets which (RW-11). */
-  noteOwnRead(key: string): void {
-    if (this.isolation !== "read-committed" || this.writes.savepoints === 0 || !this.writes.get(key)) return;
-    this.followKeys();
-    const earlier = this.#lastReadOf(key);
-    this.writes.onRollback(() => {
-      if (earlier !== "unread" && earlier !== this.#lastReadOf(key)) this.#noteOutdated(key);
-      this.reads.restoreBasis(key, earlier);
-    });
   }
 
   /**
@@ -314,23 +292,20 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (known !== undefined && !(needsValue && known.isOmitted)) return known;
     const scanned = this.scannedKeys?.get(key);
     if (scanned !== undefined) {
-      if (this.consistency !== "available") this.noteRead();
+      if (this.consistency !== "available") this.lease.noteRead();
       // The range of the scan certifies the read. Only the advisory locks of a retry need the key (TX-33).
       if (!this.isReadOnly && this.reads.keyCount < LOCKED_SCANNED_KEYS_MAX) this.reads.addKey(key, scanned);
       return scanned;
     }
     const prefetched = this.prefetch?.key(key);
-    if (prefetched !== undefined) this.noteRead();
+    if (prefetched !== undefined) this.lease.noteRead();
     const seen = await (prefetched ?? this.fetchKey(key, needsValue));
     if (seen.definition !== undefined) this.tables.noteValue(key, seen);
     this.followKeys();
     // A concurrent read has brought the value, for which the results of own writes are cached.
-    if (seen.isOmitted && this.isolation !== "read-committed" && this.reads.get(key)) return seen;
-    const earlier = isLookup && this.isolation === "read-committed" ? this.#lastReadOf(key) : "unread";
-    if (earlier !== "unread" && (earlier === "not found" ? isPresent(seen) : earlier !== seen.version))
-      this.#noteOutdated(key);
-    this.reads.addKey(key, seen);
-    this.reads.restoreBasis(key, earlier);
+    if (seen.isOmitted && this.baselines === undefined && this.reads.get(key)) return seen;
+    if (this.baselines === undefined) this.reads.addKey(key, seen);
+    else this.baselines.addKey(key, seen, isLookup);
     return seen;
   }
 
@@ -360,7 +335,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   adoptSnapshot(shard: number, at: CommitTimestamp, rows: readonly RowsRead[]): boolean {
     // TX-57: the session may have seen a later commit while it waited for the lock.
     if (at < this.readTime().timestamp || !this.#admits(shard, at, rows)) return false;
-    this.noteRead();
+    this.lease.noteRead();
     this.reads.requests++;
     this.snapshot = at;
     this.host.seen.note(shard, at);
@@ -374,7 +349,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Unlike `committed`, it does not add the key to the read set. */
   fetchKey(key: string, needsValue = true): Promise<SeenKey> {
-    return this.#atOwner(key, async (part) => {
+    return this.atOwner(key, async (part) => {
       const { consistency, host, isolation } = this;
       const probe = needsValue || consistency === "available" ? undefined : probeVersion(host, part.shard);
       // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
@@ -399,14 +374,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** Sends a request to the shard of a key, and to its new shard if the key has moved. */
-  async #atOwner<T>(key: string, call: (part: Part) => Promise<T>): Promise<T> {
+  async atOwner<T>(key: string, call: (part: Part) => Promise<T>): Promise<T> {
     const { placement } = this.host.shards;
     this.checkConfinement(key);
     for (;;) {
       const { keys } = placement;
       try {
         const part = partOf(keys, (keys ?? placement).shardOf(key), undefined);
-        const rescued = this.rescue?.partsReplacing(part);
+        const rescued = this.stale?.rescue?.partsReplacing(part);
         const found = rescued === undefined ? part : rescued.find((each) => holds(each, key));
         if (found === undefined) throw unavailable(`shard ${part.shard} with the key`);
         return await call(found);
@@ -423,21 +398,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
    */
   async fetch(part: Part, request: ReadRequest, mayHaveEnded = false): Promise<ReadResponse> {
     if (!mayHaveEnded) this.#checkAlive();
-    if (this.consistency === "available") return this.#fetchStale(part, request);
-    this.noteRead();
-    if (this.#checksReads) return this.current.fetch(part, request);
-    if (this.snapshot !== undefined || this.isolation === "read-committed") return this.read(part, request);
-    this.#firstReads ??= new FirstReads();
-    const first = this.#firstReads;
-    const response = await first.join(this.read(part, request));
-    // If all first reads failed before this one, it takes a snapshot of its own.
-    this.snapshot ??= (await first.snapshot) ?? response.at;
-    return standsAt(response, this.snapshot) ? response : this.read(part, request);
+    this.lease.noteRead();
+    return this.#reader.fetch(part, request);
   }
 
   /** The parts to read after `KeysMoved`. */
   partsReplacing(part: Part): Part[] {
-    return this.rescue?.partsReplacing(part) ?? partitionedBy(this.host.shards.placement, part);
+    return this.stale?.rescue?.partsReplacing(part) ?? partitionedBy(this.host.shards.placement, part);
   }
 
   /** Regroups the reads by the current key map, which it returns. */
@@ -447,54 +414,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return keys;
   }
 
-  /** Asks shards that have refused the transaction whether their keys have moved. */
-  async refreshKeys(shards: Iterable<number>): Promise<void> {
-    const { keys } = this.host.shards.placement;
-    const sent = Array.from(shards, (shard) =>
-      this.#fetchIdentities(partOf(keys, shard, undefined), []).catch((error: unknown) => {
-        if (!(error instanceof KeysMoved)) throw error;
-      }),
-    );
-    await Promise.all(sent);
-  }
-
-  async #fetchStale(part: Part, request: ReadRequest): Promise<ReadResponse> {
-    const { runtime, seen, shards } = this.host;
-    const { isRescue, maxAgeMs } = this.#options;
-    this.#lastReadAt = runtime.now();
-    const reader = { runtime, shards, lastReadAt: () => this.#readingAt() };
-    this.#taking ??= isRescue
-      ? takeRescueSnapshot(reader, maxAgeMs).then((rescue) => (this.rescue = rescue))
-      : takeStaleSnapshot(shards, seen, maxAgeMs);
-    this.staleSnapshot = await this.#taking;
-    const { rescue } = this;
-    const { epoch = 0, origin } = part;
-    // The client may have learned of a key migration while it took the snapshot.
-    const isOutdated = epoch < (this.staleSnapshot.keys?.epochOf(part.shard) ?? 0);
-    if (origin === undefined && (isOutdated || rescue?.partsReplacing(part))) throw new KeysMoved();
-    try {
-      const time = {
-        kind: "exact",
-        timestamp: origin?.timestamp ?? timeIn(this.staleSnapshot, part),
-      } as const;
-      const response = await this.read(part, rescue?.requestFor(part, request) ?? request, time);
-      rescue?.report.noteResponse(part.shard, response);
-      return response;
-    } catch (error) {
-      if (error instanceof KeysMoved && origin !== undefined) {
-        const message = "Cannot read: a replica has applied a key migration since the snapshot was taken";
-        throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
-      }
-      // The keys may be in a shard that the snapshot does not cover. If nothing has been read yet, a new
-      // snapshot is taken.
-      if (error instanceof KeysMoved && this.reads.shards().length === 0) this.#taking = undefined;
-      throw error;
-    }
-  }
-
   /** The timestamp at which the transaction has read `shard`. */
   readAt(shard: number): CommitTimestamp {
-    return this.snapshot ?? this.staleSnapshot?.times[shard] ?? this.observed;
+    return this.snapshot ?? this.stale?.snapshot?.times[shard] ?? this.observed;
   }
 
   /**
@@ -502,9 +424,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
    * it is undefined once the GC threshold may have passed the first read.
    */
   validFrom(shard: number): CommitTimestamp | undefined {
-    if (this.isolation !== "read-committed") return this.snapshot;
-    const isRecent = this.host.runtime.now() - (this.#firstReadAt ?? 0) < RENEWED_FROM_MS;
-    return isRecent ? this.#firstReadTimes?.get(shard) : undefined;
+    if (this.baselines === undefined) return this.snapshot;
+    return this.lease.isRecent ? this.baselines.firstReadTime(shard) : undefined;
   }
 
   /** The reads in each shard, by the current key map. */
@@ -528,14 +449,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isMixed =
       mergeOf(former?.intent)?.isDefinitionOnly === false &&
       mergeOf(intent)?.mixesPolicies(former!.policy, policy);
-    const isUnsafe = this.hasUnknownChanges(key) && replacesRows(intent) && altersWrite(policy, intent.kind);
+    const isUnsafe =
+      this.baselines?.hasUnknownChanges(key) && replacesRows(intent) && altersWrite(policy, intent.kind);
     const inherits = former?.ownsDefinition === true ? former.inheritsDefinition === true : ownsDefinition;
     const write: WriteIntent = {
       key,
       intent,
       policy: isMixed || isUnsafe ? failOnConflict(policy) : policy,
       expected: expected ?? former?.expected,
-      basis: isFirst ? this.basisOf(key, intent) : former.basis,
+      basis: isFirst ? this.baselines?.ofWrite(key, intent) : former.basis,
       isReadBack: former?.isReadBack ?? false,
       ownsDefinition: former?.ownsDefinition === true || intent.kind === "delete" || ownsDefinition,
       inheritsDefinition: inherits && intent.kind !== "delete",
@@ -554,51 +476,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** UP-9: keeps the snapshot while the commit uploads its rows. Throws if the transaction has ended. */
   keepSnapshot(): void {
     this.#checkAlive();
-    this.noteRead();
-  }
-
-  /** The basis of a write made at this moment (`WriteIntent.basis`). */
-  basisOf(key: string, intent: Intent): Basis | undefined {
-    if (this.isolation !== "read-committed" || !replacesRows(intent)) return undefined;
-    this.followKeys();
-    return this.#lastReadOf(key);
-  }
-
-  /** Whether `ignore` might drop a row whose newest state the program has seen (RW-11). */
-  hasUnknownChanges(key: string): boolean {
-    return this.#outdatedKeys?.has(key) === true;
-  }
-
-  #noteOutdated(key: string): void {
-    this.#outdatedKeys = (this.#outdatedKeys ?? new Set()).add(key);
-  }
-
-  #lastReadOf(key: string): Basis {
-    const basis = this.reads.basisOf(this.host.shards.placement.shardOf(key), key);
-    return basis === "unread" ? (this.reads.rows.firstVersion(key) ?? basis) : basis;
-  }
-
-  /** Whether row writes to the table have their own baselines. */
-  hasRowBaselines(table: string): boolean {
-    return this.isolation === "read-committed" && this.reads.rows.firstVersion(table) !== undefined;
-  }
-
-  /**
-   * The baseline of a row change under read committed: the version of the table in which the row, or the
-   * whole table, was last read. It also records whether that version is uncertain (`hasUnknownChanges`).
-   */
-  takeRowBaseline(table: string, keyColumn: string, row: KeyValue): Baselines | undefined {
-    if (this.isolation !== "read-committed") return undefined;
-    const whole = this.reads.get(table)?.version;
-    const alone = this.reads.rows.get(table, keyColumn, row)?.version;
-    // Any read by another key column may have returned the row.
-    const byOtherKey = this.reads.rows.firstVersionByOtherKey(table, keyColumn);
-    if (byOtherKey !== undefined) this.#noteOutdated(table);
-    const isRead = (whole ?? alone) !== undefined;
-    const version = isRead ? Math.max(whole ?? 0, alone ?? 0) : byOtherKey;
-    // A scan that missed the table is older still.
-    if (version === undefined || (!isRead && this.#lastReadOf(table) === "not found")) return undefined;
-    return { row: version, table: version };
+    this.lease.noteRead();
   }
 
   /**
@@ -642,10 +520,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Records the read of a row. @param isLookup as for `committed` */
   noteRow(table: string, keyColumn: string, row: KeyValue, seen: SeenRow, isLookup: boolean): void {
-    if (this.isolation === "read-committed") this.reads.rows.noteVersion(table, seen.version);
-    if (isLookup && this.takeRowBaseline(table, keyColumn, row) !== undefined) return;
-    if (isLookup && this.isolation === "read-committed" && this.#lastReadOf(table) === "not found") return;
-    this.reads.rows.add(table, keyColumn, row, seen);
+    if (this.baselines === undefined) this.reads.rows.add(table, keyColumn, row, seen);
+    else this.baselines.addRow(table, keyColumn, row, seen, isLookup);
   }
 
   /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */
@@ -658,7 +534,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
       return { key: read.key, version: local!.version, found, definition, keyColumn, count: undefined };
     }
     const prefetched = this.prefetch?.row(read);
-    if (prefetched !== undefined) this.noteRead();
+    if (prefetched !== undefined) this.lease.noteRead();
     const fetched = prefetched ?? this.fetchRows(this.withFormat(read));
     return fetched.then((found) => withCells(found, this.host));
   }
@@ -693,7 +569,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (isAhead && (prediction.hasHeld === false || prediction.shard !== shard)) return undefined;
     const local = isAhead ? prediction.read(read, epoch) : shards.readLocally(shard, snapshot, read, epoch);
     if (local === undefined || !this.#admits(shard, snapshot, [read])) return undefined;
-    this.noteRead();
+    this.lease.noteRead();
     this.reads.requests++;
     this.isFresh = false;
     if (!isAhead) seen.note(shard, snapshot);
@@ -713,7 +589,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
     this.#rowRequests ??= new RowRequests((part, request) => this.fetch(part, request));
-    const found = await this.#atOwner(read.key, (part) => this.#rowRequests!.read(part, read));
+    const found = await this.atOwner(read.key, (part) => this.#rowRequests!.read(part, read));
     this.followKeys();
     return found;
   }
@@ -801,20 +677,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.#tables;
   }
 
-  /** The newest committed version of a key, for a resolver function. */
-  readNewest(key: string): Promise<SeenKey> {
-    return this.#atOwner(key, async (part) => {
-      const { entries } = await this.#readNewest(part, { keys: [key], ranges: [] });
-      return toSeen(part.shard, entries[0]!);
-    });
-  }
-
-  /** It takes no snapshot, and does not wait for prepared transactions. */
-  async fetchNewestMetadata(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
-    const { at, rows } = await this.#atOwner(key, (part) => this.#readNewest(part, metadataRequest(key)));
-    return { ...rows![0]!, at };
-  }
-
   /** Whether the metadata in `reads.peeked` is that of the snapshot, from which on shards check it. */
   async arePeeksCurrent(): Promise<boolean> {
     // The clock of an idle shard would give a snapshot that is too old for the others.
@@ -823,27 +685,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
       // A replica that lags would otherwise show earlier metadata to this attempt and the next.
       this.observe(peekedAt);
       // A transaction that waits for a change has been rolled back.
-      const { rows } = await this.#atOwner(key, (part) => this.fetch(part, metadataRequest(key), true));
+      const { rows } = await this.atOwner(key, (part) => this.fetch(part, metadataRequest(key), true));
       return this.tables.matchesPeek(rows![0]!);
     });
     return (await Promise.all(checks)).every(Boolean);
-  }
-
-  async #readNewest({ epoch, shard }: Part, request: ReadRequest): Promise<ReadResponse> {
-    const time: ReadTime = { kind: "newest", timestamp: this.observed };
-    const sent = { kind: "read", time, isFresh: true, request, epoch } as const;
-    return this.#expect("read", await this.request(shard, sent));
-  }
-
-  /** The newest version of a key that was not read, for the baseline of its write. */
-  async newestIdentity(key: string): Promise<CommitTimestamp> {
-    const [found] = await this.#atOwner(key, (part) => this.#fetchIdentities(part, [key]));
-    return found!.version;
-  }
-
-  async #fetchIdentities({ epoch, shard }: Part, keys: readonly string[]): Promise<readonly PointRead[]> {
-    const response = await this.request(shard, { kind: "identities", keys, epoch });
-    return this.#expect("identities", response).identities;
   }
 
   request(shard: number, request: ShardRequest): Promise<ServedResponse> {
@@ -868,7 +713,10 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** @throws KeysMoved if the response says that the key map is too old. The client then has a newer one. */
-  #expect<K extends ServedResponse["kind"]>(kind: K, response: ServedResponse) {
+  expect<K extends ServedResponse["kind"]>(
+    kind: K,
+    response: ServedResponse,
+  ): Extract<ServedResponse, { kind: K }> {
     if (response.kind === kind) return response as Extract<ServedResponse, { kind: K }>;
     if (response.kind !== "moved")
       throw new Error(`Invariant: unexpected response ${response.kind}, not ${kind}`);
@@ -895,28 +743,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     );
   }
 
-  /** Starts renewing the snapshot lease once the transaction reads for longer than a few seconds. */
-  noteRead(): void {
-    const { runtime, shards } = this.host;
-    this.#lastReadAt = runtime.now();
-    this.#firstReadAt ??= this.#lastReadAt;
-    const { snapshot } = this;
-    if (this.#isRenewed || snapshot === undefined) return;
-    if (this.#lastReadAt - this.#firstReadAt < RENEWED_FROM_MS) return;
-    this.#isRenewed = true;
-    renewLease({ shards, runtime, snapshot, lastReadAt: () => this.#readingAt() });
-  }
-
-  /** The time of the last read; undefined once the transaction has ended. */
-  #readingAt(): number | undefined {
-    return this.status === "open" || this.status === "committing" ? this.#lastReadAt : undefined;
-  }
-
   /** One request to a shard. Unlike `fetch`, it does not compare the response with the snapshot. */
   async read(
     { epoch, shard }: Part,
     request: ReadRequest,
-    time = this.readTime(),
+    time: ReadTime,
     check?: ReadCheck,
   ): Promise<ReadResponse> {
     const isFresh =
@@ -929,12 +760,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
       const message = `The snapshot is below the GC threshold ${served.floor}, so its versions are purged`;
       throw new ClusterError("KHONSU_SNAPSHOT_TOO_OLD", message, { retryable: true });
     }
-    const response = this.#expect("read", served);
+    const response = this.expect("read", served);
     this.isFresh = response.isNewest;
-    if (time.kind === "newest" && !this.isReadOnly) {
-      this.#firstReadTimes ??= new Map();
-      if (!this.#firstReadTimes.has(shard)) this.#firstReadTimes.set(shard, response.at);
-    }
+    if (!this.isReadOnly) this.baselines?.noteResponse(shard, response.at);
     this.host.seen.noteResponse(shard, response);
     this.#observeRead(response.at);
     return response;
@@ -945,21 +773,18 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.host.clock.merge(at);
   }
 
+  /** The time of an ordinary read. */
   readTime(): ReadTime {
-    if (this.isolation === "read-committed") return { kind: "newest", timestamp: this.observed };
-    if (this.snapshot !== undefined) return { kind: "exact", timestamp: this.snapshot };
-    const timestamp = Math.max(this.observed, this.#options.since) as CommitTimestamp;
-    // Every replica can serve a past timestamp without contacting the leader.
-    return { kind: this.consistency === "snapshot" ? "exact" : "at-least", timestamp };
+    return this.#reader.time();
+  }
+
+  get earliestSnapshot(): CommitTimestamp {
+    return Math.max(this.observed, this.#options.since) as CommitTimestamp;
   }
 }
 
 function metadataRequest(key: string): ReadRequest {
   return { keys: [], ranges: [], rows: [metadataRead(key)] };
-}
-
-export function toSeen(shard: number, { definition, isOmitted, value, version }: ReadEntry): SeenKey {
-  return { shard, version, value: value?.borrow(), isOmitted, definition };
 }
 
 function withCells(

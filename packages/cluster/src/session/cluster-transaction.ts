@@ -58,7 +58,7 @@ import type { Prediction } from "../ports/shard-access.ts";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
-import { validateReads } from "./commit.ts";
+import { validateReads } from "./commit/validate-reads.ts";
 import { isMarker, valueOfTable } from "./partitions/table-values.ts";
 import { isPresent } from "./read-log.ts";
 import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
@@ -127,7 +127,7 @@ export class ClusterTransaction
    * with any other consistency.
    */
   get age(): number | undefined {
-    return this.#state.staleSnapshot?.ageMs;
+    return this.#state.stale?.snapshot?.ageMs;
   }
 
   /** While it commits: what another transaction can follow, if a local replica knows it. @internal */
@@ -146,11 +146,11 @@ export class ClusterTransaction
 
   /** In a rescue, once it has read: the commits that it shows only in part. @internal */
   get rescueReport(): RescueReport | undefined {
-    return this.#state.rescue?.report;
+    return this.#state.stale?.rescue?.report;
   }
 
   get ignoredKeys(): readonly string[] {
-    return [...new Set(this.#state.ignoredKeys.map(tableOfKey))];
+    return [...new Set(this.#state.commitAttempt?.ignoredKeys.map(tableOfKey))];
   }
 
   /**

@@ -50,3 +50,11 @@ export function holds({ keys, spans }: Part, key: string): boolean {
 export function shardsWithKeys({ keys, shardCount }: KeyPlacement): readonly number[] {
   return keys?.shards ?? Array.from({ length: shardCount }, (_, shard) => shard);
 }
+
+/**
+ * Keys have moved to another shard since the client last learned their location. The client now knows the new
+ * one.
+ */
+export class KeysMoved extends Error {
+  override readonly name = "KeysMoved";
+}

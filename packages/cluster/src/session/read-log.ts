@@ -6,6 +6,7 @@ import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isol
 import { SEQUENCES } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
 import type { KeyTable } from "../placement/placement.ts";
+import type { ReadEntry } from "../shard/read.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import { ReadRanges } from "./locks/read-ranges.ts";
@@ -196,4 +197,8 @@ function joined(lower: KeyRange, upper: KeyRange): KeyRange | undefined {
   // The bounds of an empty range may be in any order.
   const areOrdered = lower.low <= lower.high && (upper.high === undefined || upper.low <= upper.high);
   return areOrdered ? { ...upper, low: lower.low } : undefined;
+}
+
+export function toSeen(shard: number, { definition, isOmitted, value, version }: ReadEntry): SeenKey {
+  return { shard, version, value: value?.borrow(), isOmitted, definition };
 }

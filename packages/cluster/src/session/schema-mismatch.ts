@@ -4,6 +4,7 @@ import type { Schema } from "@khonsu/core/apache-arrow";
 import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
 import { assertSchemaFits, keysIn, toBatch } from "@khonsu/core/values";
 import type { ClusterState } from "./cluster-state.ts";
+import { readNewest } from "./newest-reads.ts";
 import { runsOf } from "./operations.ts";
 import { callPassively } from "./reported-versions.ts";
 import { type Intent, stepsOf } from "./write-intent.ts";
@@ -57,5 +58,5 @@ async function committedSchema(tx: ClusterState, key: string, intent: Intent): P
       row === undefined || row === null ? undefined : await tx.committedRow(key, step.keyColumn, row);
     if (seen?.found !== undefined) return seen.found.schema;
   }
-  return (await tx.readNewest(key)).value?.schema;
+  return (await readNewest(tx, key)).value?.schema;
 }

@@ -14,7 +14,9 @@ import { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { ESTIMATED_BYTES_MIN } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
-import { type CommitAttempt, commitReadOnly, commitWrites } from "./commit.ts";
+import { CommitAttempt, type HeldLocks } from "./commit/commit-attempt.ts";
+import { commitWrites } from "./commit/commit-writes.ts";
+import { commitReadOnly } from "./commit/validate-reads.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
 import { ClusterRuleStore } from "./rules/cluster-rules.ts";
@@ -183,12 +185,11 @@ export class SessionHost implements ClusterHost {
   }
 
   /** Commits the transaction. It remains open only if its outcome is unknown. */
-  async commit(state: ClusterState, abort?: AbortScope): Promise<CommitTimestamp> {
+  async commit(state: ClusterState, abort?: AbortScope, held?: HeldLocks): Promise<CommitTimestamp> {
     state.checkUsable(0);
     state.status = "committing";
     state.localTables = undefined;
-    const attempt: CommitAttempt = { pending: undefined, isAbandoned: false };
-    state.commitAttempt = attempt;
+    const attempt = CommitAttempt.begin(state, held);
     const certifying = this.#certify(state, attempt);
     try {
       const timestamp = await (abort === undefined ? certifying : abort.race(certifying));
@@ -208,8 +209,8 @@ export class SessionHost implements ClusterHost {
         await commitReadOnly(state);
         return state.snapshot ?? state.observed;
       }
-      const { timestamp, ignored } = await commitWrites(state, attempt);
-      if (ignored.length > 0) state.ignoredKeys = [...state.ignoredKeys, ...ignored];
+      const { timestamp, ignored } = await commitWrites(attempt);
+      for (const key of ignored) attempt.ignoredKeys.push(key);
       state.usedLayouts?.noteCommit();
       this.clock.merge(timestamp);
       state.observe(timestamp);

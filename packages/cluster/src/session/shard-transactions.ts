@@ -19,6 +19,8 @@ import {
 } from "../shard/transaction.ts";
 import { inSlices } from "../time/slices.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import type { CommitAttempt } from "./commit/commit-attempt.ts";
+import { newestIdentity, readNewest } from "./newest-reads.ts";
 import {
   deletesRows,
   encodingGroups,
@@ -46,13 +48,9 @@ import {
 /**
  * The part of a transaction that each participant certifies: the writes, and under serializable also the
  * reads.
- *
- * @param namesViolations whether plain writes also get the encoding whose refusal names a violated index
  */
-export async function shardTransactions(
-  tx: ClusterState,
-  namesViolations = false,
-): Promise<Map<number, ShardTransaction>> {
+export async function shardTransactions(attempt: CommitAttempt): Promise<Map<number, ShardTransaction>> {
+  const { namesViolations, tx } = attempt;
   const { clock, shards } = tx.host;
   const keys = tx.followKeys();
   const placement = keys ?? shards.placement;
@@ -75,7 +73,7 @@ export async function shardTransactions(
   const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
     const made = intents.map((intent) => {
-      const write = toWrite(tx, intent, shard);
+      const write = toWrite(attempt, intent, shard);
       return intent.policy.onConflict === "append" ? withOwnMergeKey(tx, write, shard) : write;
     });
     const writes = made.some((write) => write instanceof Promise)
@@ -86,7 +84,7 @@ export async function shardTransactions(
   }
   // Reads that were in flight, such as prefetches, may have been answered meanwhile. They raise `observed`
   // and can bring a newer key map, so all parts are taken from the transaction in one synchronous step.
-  if (tx.followKeys() !== keys) return shardTransactions(tx, namesViolations);
+  if (tx.followKeys() !== keys) return shardTransactions(attempt);
   const requests = new Map<number, ShardTransaction>();
   for (const [shard, intents] of byShard) {
     const writes = writesByShard.get(shard)!;
@@ -128,29 +126,33 @@ function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write):
 }
 
 /** Most writes need no request to a shard, and then no promise. An error is a rejection in either case. */
-function toWrite(tx: ClusterState, write: WriteIntent, shard: number): MaybePromise<Write> {
+function toWrite(attempt: CommitAttempt, write: WriteIntent, shard: number): MaybePromise<Write> {
+  const { tx } = attempt;
   const { intent, key } = write;
   try {
-    if (intent.kind === "ensure") return withBaseline(tx, write, intent, shard);
-    if (intent.kind !== "merge") return toWholeWrite(tx, write, applyIntent(intent, undefined), shard);
+    if (intent.kind === "ensure") return withBaseline(attempt, write, intent, shard);
+    if (intent.kind !== "merge") return toWholeWrite(attempt, write, applyIntent(intent, undefined), shard);
     const isKnown = reportedFeatures(tx.host.shards, shard).ownKey;
-    if (isKnown) return toMergeWrite(tx, write, shard, true);
+    if (isKnown) return toMergeWrite(attempt, write, shard, true);
     return tx
       .takesRows(key)
-      .then(async (takesRows) => toMergeWrite(tx, await withClientKey(tx, write, shard), shard, takesRows));
+      .then(async (takesRows) =>
+        toMergeWrite(attempt, await withClientKey(tx, write, shard), shard, takesRows),
+      );
   } catch (error) {
     return Promise.reject(error);
   }
 }
 
 function toWholeWrite(
-  tx: ClusterState,
+  attempt: CommitAttempt,
   write: WriteIntent,
   value: StoredValue | undefined,
   shard: number,
 ): MaybePromise<Write> {
+  const { tx } = attempt;
   if (value === undefined || write.ownsDefinition !== true)
-    return withBaseline(tx, write, toPut(value), shard);
+    return withBaseline(attempt, write, toPut(value), shard);
   // The transaction has deleted the key or changed its definition before.
   const own = definitionOf(value);
   // The value must not replace columns or indexes that the transaction has not seen.
@@ -162,25 +164,25 @@ function toWholeWrite(
         ? write
         : failing(write);
   return andThen(own !== undefined || tx.tables.keepsDefinitions(write.key), (isKept) =>
-    andThen(withBaseline(tx, based, toPut(value), shard), (put) =>
+    andThen(withBaseline(attempt, based, toPut(value), shard), (put) =>
       isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put,
     ),
   );
 }
 
 function toMergeWrite(
-  tx: ClusterState,
+  attempt: CommitAttempt,
   given: WriteIntent,
   shard: number,
   takesRows: boolean,
 ): MaybePromise<Write> {
+  const { tx } = attempt;
   const { intent, key, basis } = given;
   const step = takesRows ? rowStepOf(given) : undefined;
   if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
-    return tx.tables.peek(key).then(() => toMergeWrite(tx, given, shard, takesRows));
+    return tx.tables.peek(key).then(() => toMergeWrite(attempt, given, shard, takesRows));
   const features = reportedFeatures(tx.host.shards, shard);
-  const isAtSnapshot = tx.snapshot !== undefined && !tx.isBlind;
-  if (step instanceof ClientRows && isAtSnapshot && given.isEnsured !== true && tx.sendsPartialRecords) {
+  if (step instanceof ClientRows && given.isEnsured !== true && attempt.sendsPartialRecords) {
     const operation = toPartialOperation(given, step, tx.tables.known(key), features);
     if (operation !== undefined) return writeOf(given, operation, undefined);
   }
@@ -198,7 +200,7 @@ function toMergeWrite(
   if (isByRow) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
-    return andThen(hasOwnBaselines ? undefined : baselineOf(tx, given, shard), (baseline) => {
+    return andThen(hasOwnBaselines ? undefined : baselineOf(attempt, given, shard), (baseline) => {
       const isLarge = sent instanceof ClientRows && sent.rows.length > STEP_ROWS;
       return andThen(
         isLarge ? inSlices(tx.host.runtime, encodingGroups(sent, features)) : undefined,
@@ -216,14 +218,14 @@ function toMergeWrite(
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
   const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, key, each)));
   const operation = toMerge(steps, features, isWhole, columns);
-  if (operation !== undefined) return withBaseline(tx, write, operation, shard);
+  if (operation !== undefined) return withBaseline(attempt, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
   // The value has all rows that were read, which must not replace the changes of another transaction.
   const mayReplace = write.policy.onConflict === "replace" || write.policy.onConflict === "append";
   return tx
     .applied(intent, key, true)
-    .then((value) => toWholeWrite(tx, mayReplace ? failing(based) : based, value, shard));
+    .then((value) => toWholeWrite(attempt, mayReplace ? failing(based) : based, value, shard));
 }
 
 /**
@@ -241,12 +243,13 @@ function failing(write: WriteIntent): WriteIntent {
 }
 
 function withBaseline(
-  tx: ClusterState,
+  attempt: CommitAttempt,
   write: WriteIntent,
   operation: KeyOperation,
   shard: number,
 ): MaybePromise<Write> {
-  return andThen(write.expected ?? baselineOf(tx, write, shard), (baseline) => {
+  const { tx } = attempt;
+  return andThen(write.expected ?? baselineOf(attempt, write, shard), (baseline) => {
     const mayHaveSeenChange = typeof baseline === "number" && tx.reads.rows.hasReadAfter(write.key, baseline);
     const isStrict = mayHaveSeenChange && altersWrite(write.policy, operation.kind);
     return writeOf(isStrict ? failing(write) : write, operation, baseline);
@@ -314,16 +317,17 @@ function writeOf({ key, policy, expected }: WriteIntent, operation: KeyOperation
  * replaces the version of that moment. Resolutions other than `fail` and `replace` need the version itself,
  * so the shard is queried.
  */
-function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseline | Promise<Baseline> {
+function baselineOf(attempt: CommitAttempt, write: WriteIntent, shard: number): Baseline | Promise<Baseline> {
+  const { tx } = attempt;
   const { key, intent, policy } = write;
   const basis = write.basis ?? tx.reads.basisOf(shard, key);
   if (typeof basis === "number") return basis;
-  if (tx.snapshot !== undefined && !tx.isBlind) return "snapshot";
+  if (attempt.isAtSnapshot) return "snapshot";
   if (basis === "not found") return identityOfAbsence(tx, key);
   const isMerged = intent.kind === "merge" && intent.onlyRows === undefined;
   if (isMerged || tx.isolation === "read-committed") return undefined;
   const isIndifferent = policy.onConflict === "fail" || policy.onConflict === "replace";
-  return isIndifferent ? undefined : tx.newestIdentity(key);
+  return isIndifferent ? undefined : newestIdentity(tx, key);
 }
 
 /**
@@ -331,6 +335,6 @@ function baselineOf(tx: ClusterState, write: WriteIntent, shard: number): Baseli
  * written, so the shard is queried. A key that exists by now conflicts with any baseline but its own.
  */
 async function identityOfAbsence(tx: ClusterState, key: string): Promise<Baseline> {
-  const { version, value } = await tx.readNewest(key);
+  const { version, value } = await readNewest(tx, key);
   return value === undefined ? version : BEFORE_ANY;
 }

@@ -10,7 +10,7 @@ import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
 import { change, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
-import { toSeen } from "../session/cluster-state.ts";
+import { toSeen } from "../session/read-log.ts";
 import { changedRows, WatchedTables } from "../session/watch/watched-tables.ts";
 import { decodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";

@@ -198,7 +198,7 @@ function claimsOf(
   for (const { key, intent, policy } of state.writes.entries) {
     // A shard nearly always resolves the conflicts of the other policies, but none gets past a lock.
     const mayConflict = policy.onConflict === "fail" || typeof policy.onConflict === "function";
-    if (!mayConflict && !claimsTables && state.refusal !== "busy") continue;
+    if (!mayConflict && !claimsTables && state.commitAttempt?.refusal !== "busy") continue;
     const { keys, rows } = usedIn(placement.shardOf(key));
     const buffer = onlyRowsOf(intent);
     const written = [...new Set(buffer?.rows.flatMap((row) => row.key ?? []))];

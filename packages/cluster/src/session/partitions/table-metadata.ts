@@ -16,9 +16,11 @@ import {
 import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
 import { within } from "../../time/pause.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { readNewestRows } from "../newest-reads.ts";
 import { shardsWithKeys } from "../parts.ts";
 import { versionOfShard } from "../reported-versions.ts";
 import { ownMetadata } from "../tables/own-metadata.ts";
+import { metadataRead } from "../tables/table-reads.ts";
 import { converted } from "./layouts.ts";
 
 /** How long one shard has to respond before all others are asked too. */
@@ -112,7 +114,7 @@ async function responding(state: ClusterState, { keys }: PartitionLayout): Promi
   const byShard = new Map(keys.map((key) => [shards.placement.shardOf(key), key]));
   // These requests need a quorum, which a stale read must not wait for (TX-34).
   if (byShard.size === 1 || state.consistency === "available") return keys[0]!;
-  const call = (key: string) => state.fetchNewestMetadata(key).then(() => key);
+  const call = (key: string) => readNewestRows(state, metadataRead(key)).then(() => key);
   const preferred = byShard.get(known.respondingShard) ?? keys[0]!;
   const first = call(preferred);
   const quick = await within(

@@ -9,8 +9,8 @@ import type { AbortScope } from "@khonsu/core/transactions";
 import { ClusterError } from "../../errors.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
 import { backoff, pause, within } from "../../time/pause.ts";
-import { type CertifiedSnapshot, KeysMoved } from "../cluster-state.ts";
-import { partOf, shardsWithKeys } from "../parts.ts";
+import type { CertifiedSnapshot } from "../cluster-state.ts";
+import { KeysMoved, partOf, shardsWithKeys } from "../parts.ts";
 import type { ReadLog } from "../read-log.ts";
 import type { SessionHost } from "../session-host.ts";
 import { endsWithin, rangesOf } from "./certified-reads.ts";
@@ -58,7 +58,7 @@ export async function certifySnapshot(
     } catch (error) {
       if (!(error instanceof ClusterError || error instanceof KeysMoved)) throw error;
       // The reader's own attempt reports an outage, and follows moved keys.
-      if (state.refusal === undefined) break;
+      if (state.commitAttempt?.refusal === undefined) break;
     }
     await pause(host.runtime, backoff(host.runtime, attempt, 1, BACKOFF_CAP_MS));
   }

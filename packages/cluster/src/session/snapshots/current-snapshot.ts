@@ -13,25 +13,17 @@ import { earliestOf, FirstReads, type ReadResponse } from "../first-reads.ts";
 import type { Part } from "../parts.ts";
 import { reportedFeatures, type ShardClient, versionOfShard } from "../reported-versions.ts";
 import { ServedReads } from "./served-reads.ts";
+import { type ReaderOwner, type SnapshotReader, snapshotTime } from "./snapshot-reader.ts";
 import type { TransactionStart } from "./transaction-start.ts";
 
 /** What a snapshot needs from its transaction. */
-export interface SnapshotOwner {
+export interface SnapshotOwner extends ReaderOwner {
   readonly host: ShardClient;
   readonly start: TransactionStart;
   readonly isManaged: boolean;
   readonly isolation: string;
-  snapshot: CommitTimestamp | undefined;
-  /** The time of an ordinary read. */
-  readTime(): ReadTime;
-  /** @param check set for a read after a read index. Its `elapsedUs` is that of the request. */
-  read(part: Part, request: ReadRequest, time: ReadTime, check?: ReadCheck): Promise<ReadResponse>;
   request(shard: number, request: ShardRequest): Promise<ServedResponse>;
   validations(): Map<number, Validation>;
-}
-
-export interface ReadCheck {
-  readonly elapsedUs?: number;
 }
 
 /**
@@ -41,7 +33,7 @@ export interface ReadCheck {
 const CHECKS_MAX = 3;
 const NOTHING: ReadRequest = { keys: [], ranges: [] };
 
-export class CurrentSnapshot {
+export class CurrentSnapshot implements SnapshotReader {
   readonly #tx: SnapshotOwner;
   readonly #served = new ServedReads();
   /** The shards from which a serializable transaction took its snapshot. Only its commit checks those. */
@@ -70,12 +62,16 @@ export class CurrentSnapshot {
         // A shard that knows no history cannot advance either, so the snapshot is all that it can serve.
         response = await ((await this.knowsHistory(part.shard))
           ? this.#check(part, request, true)
-          : tx.read(part, request, tx.readTime()));
+          : tx.read(part, request, this.time()));
       }
     }
     this.#hasServed = true;
     this.#served.add(part, response, request.rows ?? []);
     return response;
+  }
+
+  time(): ReadTime {
+    return snapshotTime(this.#tx, "at-least");
   }
 
   /** Whether rows that are read at `snapshot` without `fetch` may be used. If so, it records them. */
@@ -148,7 +144,7 @@ export class CurrentSnapshot {
       if (knowsHistory || tx.isManaged || tx.snapshot === undefined)
         return this.#check(part, request, knowsHistory);
     }
-    const time = tx.readTime();
+    const time = this.time();
     return tx.read(
       part,
       request,
@@ -159,7 +155,7 @@ export class CurrentSnapshot {
   /** A shard that knows no history counts all its commits as earlier ones. */
   async #check(part: Part, request: ReadRequest, knowsHistory: boolean): Promise<ReadResponse> {
     const tx = this.#tx;
-    const time = tx.readTime();
+    const time = this.time();
     const response = await (knowsHistory
       ? tx.read(part, request, time, { elapsedUs: tx.start.elapsedUs })
       : tx.read(part, request, { ...time, kind: "at-least" }, {}));

@@ -34,6 +34,47 @@ export interface RenewalOptions {
   readonly lastReadAt: () => number | undefined;
 }
 
+interface LeaseOwner {
+  readonly host: { readonly runtime: Runtime; readonly shards: ShardAccess };
+  readonly snapshot: CommitTimestamp | undefined;
+  readonly status: string;
+}
+
+/** Starts the renewals once a transaction reads for longer than a few seconds. */
+export class SnapshotLease {
+  readonly #tx: LeaseOwner;
+  /** The times of the first and the last read, by the runtime's clock. */
+  #firstReadAt: number | undefined = undefined;
+  #lastReadAt = 0;
+  #isRenewed = false;
+
+  constructor(tx: LeaseOwner) {
+    this.#tx = tx;
+  }
+
+  noteRead(): void {
+    const { host, snapshot } = this.#tx;
+    const { runtime, shards } = host;
+    this.#lastReadAt = runtime.now();
+    this.#firstReadAt ??= this.#lastReadAt;
+    if (this.#isRenewed || snapshot === undefined) return;
+    if (this.#lastReadAt - this.#firstReadAt < RENEWED_FROM_MS) return;
+    this.#isRenewed = true;
+    renewLease({ shards, runtime, snapshot, lastReadAt: () => this.lastReadAt });
+  }
+
+  /** The time of the last read; undefined once the transaction has ended. */
+  get lastReadAt(): number | undefined {
+    const { status } = this.#tx;
+    return status === "open" || status === "committing" ? this.#lastReadAt : undefined;
+  }
+
+  /** Whether shards keep the versions of the first read without a lease. */
+  get isRecent(): boolean {
+    return this.#tx.host.runtime.now() - (this.#firstReadAt ?? 0) < RENEWED_FROM_MS;
+  }
+}
+
 /** Renews the lease until the transaction has ended or a shard has lost the snapshot. */
 export function renewLease({ epochs, lastReadAt, only, runtime, shards, snapshot }: RenewalOptions): void {
   let isLost = false;

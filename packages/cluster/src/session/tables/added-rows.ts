@@ -104,7 +104,7 @@ export function addRows(
       metadata !== undefined &&
       fieldsNotIn(batch.schema, metadata.schema.fields)?.some(({ nullable }) => !nullable) &&
       keysIn(batch, keyColumn, key).some((row) => row !== null && isDeletion(rows?.find(row)));
-    if (!isIncomplete && (isJoined || state.hasRowBaselines(key))) {
+    if (!isIncomplete && (isJoined || state.baselines?.hasOfRows(key))) {
       const { schema } = rows === undefined || state.tables.isKnown(key) ? batch : rows;
       const table = new ShardTable(new TableOperation(state), key, keyColumn, schema);
       const changes = { deleted: [], puts: batch, isPartial: isDeclared, isInsert: () => false };

@@ -18,8 +18,8 @@ import type { RangeResult } from "../../shard/read.ts";
 import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
-import { type ClusterState, KeysMoved } from "../cluster-state.ts";
-import { holds, type Part, partsOf } from "../parts.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { holds, KeysMoved, type Part, partsOf } from "../parts.ts";
 import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
 import { featuresOf } from "../shard-features.ts";
 

@@ -161,7 +161,7 @@ class LocalTable implements TableAccess {
       this.#notedAt = -1;
     }
     ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
-    state.noteRead();
+    state.lease.noteRead();
     return true;
   }
 

@@ -249,8 +249,8 @@ export class ShardTable implements TableAccess {
     const buffer = this.buffer!;
     if (buffer.keyColumn !== keyColumn) buffer.useKey(keyColumn, state.writes);
     if (isReadCommitted && row.key !== null)
-      row.baselines = buffer.find(row.key)?.baselines ?? state.takeRowBaseline(name, keyColumn, row.key);
-    if (row.onConflict === "ignore" && state.hasUnknownChanges(name)) row.onConflict = "fail";
+      row.baselines = buffer.find(row.key)?.baselines ?? state.baselines?.takeOfRow(name, keyColumn, row.key);
+    if (row.onConflict === "ignore" && state.baselines?.hasUnknownChanges(name)) row.onConflict = "fail";
     buffer.write(row, state.writes);
     if (row.cells === undefined || this.#newTableSchema === undefined || buffer.newTableSchema) return;
     buffer.newTableSchema = this.#newTableSchema;

@@ -26,6 +26,7 @@ import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
+import { readNewestRows, type ShardRequester } from "../newest-reads.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
 import type { WriteIntent } from "../write-intent.ts";
@@ -43,7 +44,7 @@ export interface FoundRange {
 type FoundTable = Pick<FoundRows, "definition" | "key" | "keyColumn" | "version">;
 
 /** The part of a transaction's state that table reads use. */
-interface ReadingState {
+interface ReadingState extends ShardRequester {
   readonly isolation: IsolationLevel;
   readonly reads: ReadLog;
   readonly writes: { get(key: string): WriteIntent | undefined };
@@ -53,7 +54,6 @@ interface ReadingState {
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
-  fetchNewestMetadata(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }>;
 }
 
 /** How often a table is read while other transactions keep changing its columns. */
@@ -112,7 +112,7 @@ export class TableReads {
   async peek(key: string): Promise<void> {
     if (this.hasSeen(key)) return;
     const hasMetadata = await this.hasVersion(key, TABLES_VERSION, false);
-    const response = hasMetadata ? await this.#state.fetchNewestMetadata(key) : undefined;
+    const response = hasMetadata ? await readNewestRows(this.#state, metadataRead(key)) : undefined;
     const metadata = response?.found && metadataIn(response, decodeRows(response.found).schema);
     this.#peeked.set(key, response && { metadata, at: response.at });
     this.#state.host.known.note(key, metadata?.definition);
@@ -122,7 +122,7 @@ export class TableReads {
    * Tells the client the newest rules and layout of a table. Resolves with a timestamp at which it has them.
    */
   async learnRules(key: string): Promise<CommitTimestamp> {
-    const { at, definition } = await this.#state.fetchNewestMetadata(key);
+    const { at, definition } = await readNewestRows(this.#state, metadataRead(key));
     this.#state.host.known.note(key, definition === undefined ? undefined : definitionIn(definition));
     return at;
   }

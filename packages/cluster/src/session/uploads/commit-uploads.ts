@@ -38,7 +38,6 @@ export class CommitUploads {
 
   constructor(tx: ClusterState) {
     this.#tx = tx;
-    tx.sendsPartialRecords = false;
   }
 
   /** Whether a commit of these requests needs an upload, as far as that is known before it is sent. */
