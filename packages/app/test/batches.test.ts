@@ -188,7 +188,7 @@ test("a body that runs again gets its arguments unchanged", async () => {
 });
 
 test.each(["inspect", "perform"] as const)(
-  "%s sends no error whose reads were not validated",
+  "%s sends no error whose reads were not confirmed",
   async (name) => {
     await using subject = await cluster();
     const { nodes, runtime } = subject;
@@ -200,6 +200,8 @@ test.each(["inspect", "perform"] as const)(
       throw new AppError("UNKNOWN_ACCOUNTS");
     };
     const { running } = await start(bank(refuse), subject, { timeoutMs: 20_000 });
+    // TX-71: a query has its reads confirmed before it makes them.
+    if (name === "inspect") nodes.isolate(1);
     const code = await runtime.settle(running.anonymous[name](0).catch((error) => error.code));
     expect(code).toMatch(/^KHONSU_/);
   },

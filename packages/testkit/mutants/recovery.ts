@@ -11,6 +11,7 @@ const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
 const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.slow.test.ts", "contend for the same keys");
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
 const EARLIER = inCluster("test/simulated/earlier-commits.test.ts");
+const FRESH = inCluster("test/simulated/fresh-snapshots.test.ts");
 const REPLAYING = inCluster("test/simulated/rescue.slow.test.ts", "TX-46: reads no copy in the source");
 const PARTIAL_COMMITS = inCluster("test/simulated/rescue.slow.test.ts", "every partial commit (seed 2,");
 const REPORT = inCluster("src/session/snapshots/rescue-report.test.ts");
@@ -55,8 +56,56 @@ const mutants: readonly Mutant[] = [
     trial: EARLIER,
     description: "A shard reports its limit although an earlier commit is still prepared there.",
     file: cluster("replica/shard-replica.ts"),
-    search: "if (machine.preparedCount === 0) return false;",
-    replace: "if (machine.preparedCount >= 0) return false;",
+    search: "if (timestamp <= certifiedUpTo) return true;",
+    replace: "if (timestamp <= certifiedUpTo) return false;",
+  },
+  {
+    name: "tx-71-second-shard",
+    trial: FRESH,
+    description: "A reader of two shards is not validated.",
+    file: cluster("session/snapshots/fresh-snapshot.ts"),
+    search: " || reads.shards().some((shard) => shard !== part.shard)",
+    replace: "",
+  },
+  {
+    name: "tx-71-prepared-rows",
+    trial: FRESH,
+    description: "A reader of rows that were prepared at its snapshot is not validated.",
+    file: cluster("session/snapshots/fresh-snapshot.ts"),
+    search: "tables.has(key) || ",
+    replace: "tables.size < 0 || ",
+  },
+  {
+    name: "tx-71-prepared-value",
+    trial: FRESH,
+    description: "A reader of a key that was prepared at its snapshot is not validated.",
+    file: cluster("session/snapshots/fresh-snapshot.ts"),
+    search: "reads.get(key) !== undefined || ",
+    replace: "",
+  },
+  {
+    name: "tx-71-prepared-in-range",
+    trial: FRESH,
+    description: "A reader of a range with a prepared key is not validated.",
+    file: cluster("session/snapshots/fresh-snapshot.ts"),
+    search: "contains(range, key))",
+    replace: 'contains(range, key) && key === "")',
+  },
+  {
+    name: "tx-71-no-read-index",
+    trial: FRESH,
+    description: "A replica gives a fresh snapshot without a read index.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "let isAfterBarrier = isFresh || ",
+    replace: "let isAfterBarrier = (isFresh && !namesPrepared) || ",
+  },
+  {
+    name: "tx-71-below-the-clock",
+    trial: FRESH,
+    description: "A shard names the prepared keys of another state than the one that was read.",
+    file: cluster("shard/read.ts"),
+    search: "at !== shard.clock || ",
+    replace: "at > shard.clock || ",
   },
   {
     name: "tx-61-advances-unchecked",

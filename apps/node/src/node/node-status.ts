@@ -218,7 +218,7 @@ export interface HostedShardStatus {
 
 export interface TransactionCounters {
   readonly committed: number;
-  /** How many of the committed transactions were read-only. */
+  /** About how many transactions were read-only. Each counts by its first reads and its validations. */
   readonly readOnly: number;
   /**
    * How many attempts were rejected, by the kind of conflict, such as `write-write` or `busy`. Some were

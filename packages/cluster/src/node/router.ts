@@ -19,6 +19,7 @@ import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
 import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
 import { reasonOf } from "../ports/unknown-request.ts";
+import { isEmptyRead } from "../shard/read.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { EarliestTimer } from "../time/earliest-timer.ts";
 import { backoff, pause } from "../time/pause.ts";
@@ -72,6 +73,8 @@ interface PendingCall {
 /** @internal */
 export class Router implements ShardAccess {
   readonly readLocally: LocalRead | undefined;
+  /** @internal */
+  readonly isLocal = (shard: number): boolean => this.#options.clockOf?.(shard) !== undefined;
   readonly predictLocally: ShardAccess["predictLocally"];
   readonly #options: RouterOptions;
   readonly #totalMs: number;
@@ -282,9 +285,18 @@ export class Router implements ShardAccess {
    */
   #isHere(shard: number, request: ShardRequest): boolean {
     if (request.kind === "reach") return true;
-    if (request.kind !== "read" || request.isFresh || request.time.kind !== "exact") return false;
+    if (request.kind !== "read") return false;
     const clock = this.#options.clockOf?.(shard);
-    return clock !== undefined && clock >= request.time.timestamp;
+    if (clock === undefined) return false;
+    // TX-71: the session goes on to read this replica, which therefore has to reach the read index.
+    if (request.namesPrepared === true && isEmptyRead(request.request)) return !this.#avoidsSelf(shard);
+    return !request.isFresh && request.time.kind === "exact" && clock >= request.time.timestamp;
+  }
+
+  #avoidsSelf(shard: number): boolean {
+    const { runtime, self } = this.#options;
+    const avoided = this.#avoided.get(shard);
+    return avoided !== undefined && avoided.node === self && runtime.now() < avoided.until;
   }
 }
 

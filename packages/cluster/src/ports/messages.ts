@@ -114,6 +114,8 @@ export type ShardRequest =
        * later timestamp if the commits that were acknowledged before then require it.
        */
       readonly elapsedUs?: number | undefined;
+      /** TX-71, with `isFresh` and "at-least": asks for `prepared`. */
+      readonly namesPrepared?: boolean | undefined;
     }
   /**
    * Requests the safe timestamp, up to which the replica can be read without other replicas, so that a read
@@ -238,6 +240,8 @@ export type ShardResponse =
       readonly isNewest: boolean;
       /** For `elapsedUs`: an earlier transaction is undecided here, and may commit above `at`. */
       readonly awaitsEarlier?: boolean | undefined;
+      /** For `namesPrepared`, if `at` is the shard's clock: the keys that prepared transactions write. */
+      readonly prepared?: { readonly keys: readonly string[] } | undefined;
     })
   | Extract<ReadResult, { kind: "snapshot-too-old" }>
   | Extract<ChangesResult, { kind: "changes" }>

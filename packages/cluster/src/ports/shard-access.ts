@@ -22,6 +22,8 @@ export interface ShardAccess {
   ask(shard: number, request: ShardRequest, timeoutMs?: number): Promise<ServedResponse>;
   /** The table of a read, from a replica in this process. Undefined if the read takes a request. @internal */
   readonly readLocally?: LocalRead | undefined;
+  /** Whether this process has a replica of the shard. @internal */
+  readonly isLocal?: ((shard: number) => boolean) | undefined;
   /** Undefined unless a replica in this process leads, and has the commit as its next entry. @internal */
   readonly predictLocally?: ((id: TransactionId) => Prediction | undefined) | undefined;
 }

@@ -24,6 +24,7 @@ import { DEFAULTS_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   mayBeLate,
   newestIdentities,
+  preparedKeysAt,
   preparedOn,
   type ReadRequest,
   type ReadResult,
@@ -403,6 +404,7 @@ export class ShardReplica {
     request,
     epoch,
     elapsedUs,
+    namesPrepared,
   }: Extract<ShardRequest, { kind: "read" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
     log.loadSampler.note(request);
@@ -437,7 +439,9 @@ export class ShardReplica {
         ? readNewest(machine, request, responses.of, epoch)
         : readAt(machine, at, request, responses.of, epoch);
       if (result.kind === "read") {
-        const response = { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, epoch) };
+        const read = { ...result, isNewest: isFresh && isCurrent(machine, result, request.rows, epoch) };
+        const keys = namesPrepared ? preparedKeysAt(machine, at, epoch) : undefined;
+        const response = keys === undefined ? read : { ...read, prepared: { keys } };
         return mark !== undefined && isAwaited(machine, mark)
           ? { ...response, awaitsEarlier: true }
           : response;
@@ -454,8 +458,10 @@ export class ShardReplica {
         // never lags.
         await consensus.readBarrier();
         isAfterBarrier = true;
-      } else if (result.kind === "behind") await this.advanceTo(at);
-      else {
+      } else if (result.kind === "behind") {
+        await this.advanceTo(at);
+        if (namesPrepared) at = maximum(at, log.machine.clock);
+      } else {
         const holders = result.holders.map((id) => machine.preparedAs(id)!);
         const earlier = holders.filter(({ timestamp }) => time.kind === "newest" && timestamp <= begunAt);
         const clear = (each: Prepared, upTo: CommitTimestamp) =>
@@ -761,9 +767,7 @@ function isCurrent(
 
 /** Whether a transaction that was prepared before the mark is still undecided here. */
 function isAwaited(machine: ShardStateMachine, { certifiedUpTo }: LogMark): boolean {
-  if (machine.preparedCount === 0) return false;
-  for (const { id } of machine.unfinished())
-    if ((machine.preparedAs(id)?.timestamp ?? Number.POSITIVE_INFINITY) <= certifiedUpTo) return true;
+  for (const { timestamp } of machine.allPrepared()) if (timestamp <= certifiedUpTo) return true;
   return false;
 }
 

@@ -26,7 +26,7 @@ import type { KeyTable } from "../placement/placement.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator, LocalValue, Prediction } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
-import { TABLES_VERSION } from "../shard/feature-versions.ts";
+import { PREPARED_KEYS_VERSION, TABLES_VERSION } from "../shard/feature-versions.ts";
 import type { ReadRequest } from "../shard/read.ts";
 import { type FoundCells, type FoundRows, findCells } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
@@ -44,6 +44,7 @@ import type { GuardLog } from "./rules/guard-log.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
+import { coversReads, type FreshSnapshot } from "./snapshots/fresh-snapshot.ts";
 import { SnapshotLease } from "./snapshots/lease-renewal.ts";
 import {
   FixedSnapshot,
@@ -182,6 +183,9 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #options: ClusterStateOptions;
   readonly #reader: SnapshotReader;
   #current: CurrentSnapshot | undefined = undefined;
+  /** From the responses to its first reads. */
+  #fresh: FreshSnapshot[] | undefined = undefined;
+  #takingLocally: Promise<unknown> | undefined = undefined;
   #openRequests = 0;
   #tables: TableReads | undefined = undefined;
   #rowRequests: RowRequests | undefined = undefined;
@@ -526,7 +530,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Like `fetchRows`. A replica in this process serves it at once, if it has reached the snapshot. */
   fetchCells(read: RowsRead): MaybePromise<FoundCells> {
-    if (this.reads.requests === 0) this.#takeLocalSnapshot(read);
+    const taking = this.snapshot === undefined ? this.takeLocalSnapshot(read) : undefined;
+    return taking === undefined ? this.#findCells(read) : taking.then(() => this.#findCells(read));
+  }
+
+  #findCells(read: RowsRead): MaybePromise<FoundCells> {
     const local = this.readLocally(read);
     const found = local && findCells(local.value, read);
     if (found !== undefined) {
@@ -540,19 +548,49 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /**
-   * TX-67: the snapshot that a first read would get from a leader in this process, without that request. A
-   * read-only transaction makes the request, since its read index spares it the validation.
+   * TX-67: takes the snapshot before the first read, so that a replica in this process can serve that too.
+   * Only a strict reader has to wait for it, since a read index spares it the validation (TX-71).
    */
-  #takeLocalSnapshot(read: RowsRead): void {
-    if (this.isolation !== "serializable" || this.isReadOnly || this.#checksReads) return;
-    if (this.snapshot !== undefined || this.#follows !== undefined || this.prefetch !== undefined) return;
+  takeLocalSnapshot(read: RowsRead): Promise<unknown> | undefined {
+    if (this.#takingLocally !== undefined) return this.#takingLocally;
     const { shards } = this.host;
+    const isFirst = this.snapshot === undefined && this.reads.requests === 0;
+    if (!isFirst || !(this.#reader instanceof FixedSnapshot) || shards.readLocally === undefined)
+      return undefined;
+    if (this.#follows !== undefined || this.prefetch !== undefined || !this.#isWithinConfinement(read.key))
+      return undefined;
     const keys = this.followKeys();
-    const shard = (keys ?? shards.placement).shardOf(read.key);
-    const local =
-      this.#isWithinConfinement(read.key) &&
-      shards.readLocally?.(shard, undefined, read, keys?.epochOf(shard));
-    if (local) this.adoptSnapshot(shard, local.at, [read]);
+    const part = partOf(keys, (keys ?? shards.placement).shardOf(read.key), undefined);
+    if (this.isReadOnly && this.consistency === "strict") {
+      if (shards.isLocal?.(part.shard) !== true || !this.#mayBeFresh(part.shard)) return undefined;
+      const taking = this.atOwner(read.key, (owner) => this.fetch(owner, { keys: [], ranges: [] }));
+      this.#takingLocally = taking.finally(() => {
+        this.#takingLocally = undefined;
+      });
+      return this.#takingLocally;
+    }
+    const { kind, timestamp } = this.readTime();
+    const local = shards.readLocally(part.shard, kind === "exact" ? timestamp : undefined, read, part.epoch);
+    if (local !== undefined) this.adoptSnapshot(part.shard, local.at, [read]);
+    return undefined;
+  }
+
+  /** Whether a read of the shard at this moment may spare the transaction its validation (TX-71). */
+  #mayBeFresh(shard: number): boolean {
+    const isStrictReader =
+      this.isReadOnly && this.consistency === "strict" && this.isolation === "serializable";
+    if (!isStrictReader || this.snapshot !== undefined) return false;
+    // Later transactions gain by the response.
+    void probeVersion(this.host, shard, PREPARED_KEYS_VERSION);
+    return reportedFeatures(this.host.shards, shard).preparedKeys;
+  }
+
+  /** TX-71: whether all that it has read was the newest at one moment after it began. */
+  get isWithinFresh(): boolean {
+    const keys = this.followKeys();
+    return (
+      this.#fresh?.some((each) => each.at === this.snapshot && coversReads(each, this.reads, keys)) === true
+    );
   }
 
   /** See `ShardAccess.readLocally`. The caller records what it reads. */
@@ -744,17 +782,19 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   /** One request to a shard. Unlike `fetch`, it does not compare the response with the snapshot. */
-  async read(
-    { epoch, shard }: Part,
-    request: ReadRequest,
-    time: ReadTime,
-    check?: ReadCheck,
-  ): Promise<ReadResponse> {
+  async read(part: Part, request: ReadRequest, time: ReadTime, check?: ReadCheck): Promise<ReadResponse> {
+    const { epoch, shard } = part;
+    const namesPrepared = check === undefined && this.#mayBeFresh(shard);
     const isFresh =
-      check !== undefined || (this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0);
+      namesPrepared ||
+      check !== undefined ||
+      (this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0);
     this.reads.requests++;
     const sent = { kind: "read", time, isFresh, request, epoch } as const;
-    const served = await this.request(shard, check === undefined ? sent : { ...sent, ...check });
+    const served = await this.request(
+      shard,
+      namesPrepared ? { ...sent, namesPrepared } : check === undefined ? sent : { ...sent, ...check },
+    );
     if (served.kind === "snapshot-too-old") {
       this.observe(served.floor);
       const message = `The snapshot is below the GC threshold ${served.floor}, so its versions are purged`;
@@ -762,6 +802,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
     }
     const response = this.expect("read", served);
     this.isFresh = response.isNewest;
+    if (response.prepared !== undefined)
+      this.#fresh = [...(this.#fresh ?? []), { part, at: response.at, preparedKeys: response.prepared.keys }];
     if (!this.isReadOnly) this.baselines?.noteResponse(shard, response.at);
     this.host.seen.noteResponse(shard, response);
     this.#observeRead(response.at);

@@ -38,7 +38,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { metadataOfTable } from "./partitions/table-metadata.ts";
 import { rowOfTable } from "./partitions/table-values.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
-import { localHandle } from "./tables/local-table.ts";
+import { awaitLocalSnapshot, localHandle } from "./tables/local-table.ts";
 import { awaitDefinition } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
 import { SHARD_TABLES } from "./tables/table-source.ts";
@@ -409,6 +409,7 @@ export class ClusterTable<
         type !== undefined &&
         (method as unknown) !== allRows &&
         this.#state.layoutOf(this.#name, type.partitioning) === undefined;
+      if (mayBeLocal) awaitLocalSnapshot(this.#state, this.#name);
       const local = mayBeLocal ? localHandle(this.#state, this.#name, type, this.#policy) : undefined;
       return method(local ?? this.#handleFor(operation, type), given, operation);
     } catch (error) {

@@ -20,6 +20,8 @@ export class FirstReads {
   readonly #times: CommitTimestamp[] = [];
   /** The newest version in a response. */
   #newest = 0;
+  /** The shards that have responded; undefined once one has not named its prepared keys (TX-71). */
+  #freshShards: Set<number> | undefined = new Set();
   readonly #keepsAll: boolean;
   #pending = 0;
   #settle: (snapshot: CommitTimestamp | undefined) => void = () => {};
@@ -35,11 +37,13 @@ export class FirstReads {
   }
 
   /** Resolves with the response. Rejects if `pending` does. */
-  async join(pending: Promise<ReadResponse>): Promise<ReadResponse> {
+  async join(pending: Promise<ReadResponse>, shard?: number): Promise<ReadResponse> {
     this.#pending++;
     try {
       const response = await pending;
       this.#times.push(response.at);
+      if (response.prepared === undefined || shard === undefined) this.#freshShards = undefined;
+      else this.#freshShards?.add(shard);
       for (const { version } of response.entries) this.#newest = Math.max(this.#newest, version);
       for (const { since, version } of response.rows ?? []) {
         if (version > 0) this.#newest = Math.max(this.#newest, since);
@@ -47,7 +51,9 @@ export class FirstReads {
       if (this.#keepsAll) this.#newest = Math.max(this.#newest, earliestOf(response));
       return response;
     } finally {
-      if (--this.#pending === 0) this.#settle(snapshotOf(this.#times, this.#newest));
+      // A reader that keeps the timestamp of a fresh response is not outdated by later versions.
+      const newest = this.#freshShards?.size === 1 ? 0 : this.#newest;
+      if (--this.#pending === 0) this.#settle(snapshotOf(this.#times, newest));
     }
   }
 }

@@ -118,11 +118,15 @@ export function callPassively(shards: ShardAccess, shard: number): Promise<Serve
 }
 
 /**
- * Learns whether a shard already omits large values. Only a client's first probe is worth waiting for, so
- * it returns a promise only while that one runs.
+ * Learns whether a shard already has a version that makes reads cheaper. Only a client's first probe is worth
+ * waiting for, so it returns a promise only while that one runs.
  */
-export function probeVersion({ runtime, shards }: ShardClient, shard: number): Promise<void> | undefined {
-  if (reportedVersion(shards, shard) >= OMITTED_VALUES_VERSION) return undefined;
+export function probeVersion(
+  { runtime, shards }: ShardClient,
+  shard: number,
+  wanted = OMITTED_VALUES_VERSION,
+): Promise<void> | undefined {
+  if (reportedVersion(shards, shard) >= wanted) return undefined;
   const last = probesOf(shards).get(shard);
   if (last !== undefined && runtime.now() < last.nextAt) return last.first;
   const probe: Probe = { nextAt: runtime.now() + PROBE_INTERVAL_MS, first: undefined };

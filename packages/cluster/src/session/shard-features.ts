@@ -10,6 +10,7 @@ import {
   OMITTED_VALUES_VERSION,
   OWN_KEY_VERSION,
   PARTIAL_RECORDS_VERSION,
+  PREPARED_KEYS_VERSION,
   RECORDS_VERSION,
   ROWS_VERSION,
   SHORT_SCHEMA_VERSION,
@@ -31,6 +32,7 @@ export interface ShardFeatures {
   readonly earlierCommits: boolean;
   readonly partialRecords: boolean;
   readonly watchedPartitions: boolean;
+  readonly preparedKeys: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -47,6 +49,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   earlierCommits: version >= EARLIER_COMMITS_VERSION,
   partialRecords: version >= PARTIAL_RECORDS_VERSION,
   watchedPartitions: version >= WATCHED_PARTITIONS_VERSION,
+  preparedKeys: version >= PREPARED_KEYS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

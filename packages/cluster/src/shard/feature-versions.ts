@@ -90,5 +90,8 @@ export const SET_NULL_VERSION = 9;
 /** The feature version from which a transaction may ask for the constant defaults of SQL (TB-30). */
 export const DEFAULTS_VERSION = SET_NULL_VERSION;
 
+/** A node that knows this version names the keys of prepared transactions if a read asks for them (TX-71). */
+export const PREPARED_KEYS_VERSION = SET_NULL_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SET_NULL_VERSION;

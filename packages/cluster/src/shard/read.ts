@@ -38,6 +38,8 @@ export interface ReadRequest {
 /** Sending a smaller value costs less than the second request of a client that reads it after all. */
 const OMITTED_BYTES_MIN = 64 * 1024;
 
+const PREPARED_KEYS_MAX = 256;
+
 /** Why a state cannot serve a request for keys (SH-1). */
 export type EpochRefusal = NonNullable<ReturnType<ShardMigration["refuse"]>>;
 
@@ -220,13 +222,34 @@ export function preparedOn(
   return [...holders.values()].sort(compareTransactionIds);
 }
 
+/**
+ * TX-71: the keys whose versions at `at` are not final yet. Undefined if they are too many for a response, if
+ * `at` is not the newest state, or if the client's key map is not that of the shard.
+ */
+export function preparedKeysAt(
+  shard: ShardStateMachine,
+  at: CommitTimestamp,
+  epoch: number | undefined,
+): string[] | undefined {
+  if (at !== shard.clock || shard.migration.refuse(epoch) !== undefined) return undefined;
+  const keys = new Set<string>();
+  for (const { transaction } of shard.allPrepared()) {
+    for (const { key } of transaction.writes) if (keys.add(key).size > PREPARED_KEYS_MAX) return undefined;
+  }
+  return [...keys];
+}
+
 /** A request without keys only reads the clock or renews a lease, which works with any key map. */
 function refuseEpoch(
   shard: ShardStateMachine,
-  { keys, ranges, rows = [] }: ReadRequest,
+  request: ReadRequest,
   epoch: number | undefined,
 ): EpochRefusal | undefined {
-  return keys.length + ranges.length + rows.length === 0 ? undefined : shard.migration.refuse(epoch);
+  return isEmptyRead(request) ? undefined : shard.migration.refuse(epoch);
+}
+
+export function isEmptyRead({ keys, ranges, rows = [] }: ReadRequest): boolean {
+  return keys.length + ranges.length + rows.length === 0;
 }
 
 function readVisible(

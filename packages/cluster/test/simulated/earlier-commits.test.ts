@@ -1,8 +1,7 @@
 /** TX-59, TX-60, TX-61: a transaction sees the commits that were acknowledged before it began. */
 
-import type { TransactionId } from "@khonsu/2pc";
 import { ClusterSession, type ClusterTransaction, type ShardRequest } from "@khonsu/cluster";
-import { type CommitTimestamp, rowType } from "@khonsu/core";
+import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import {
@@ -15,8 +14,7 @@ import {
   scanKeys,
 } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster, TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
-import type { CommitResult } from "../../src/ports/shard-access.ts";
-import type { ShardTransaction } from "../../src/shard/transaction.ts";
+import { commitOnlyAtHome } from "./commit-at-home.ts";
 
 const Item = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
 const REPEATABLE = { isolation: "repeatable-read" } as const;
@@ -126,34 +124,8 @@ test("every read of a shard includes its earlier commits", () =>
   }));
 
 describe("a commit that its home has acknowledged, while another shard has only prepared it", () => {
-  /** Commits 1 to the key `ODD`, far above the timestamp at which its shard has prepared that. */
-  async function commitAtHome({ cluster }: Scene): Promise<void> {
-    const { clock, router } = cluster.node(1);
-    const [home, other] = [EVEN, ODD].map((key) => cluster.placement.shardOf(key)) as [number, number];
-    const coordinator = {
-      recover: () => Promise.reject(new Error("not needed")),
-      async commit(id: TransactionId, requests: ReadonlyMap<number, ShardTransaction>) {
-        const participants = [0, 1];
-        await router.callParticipant(other, {
-          kind: "prepare",
-          id,
-          participants,
-          request: requests.get(other)!,
-        });
-        const request = { ...requests.get(home)!, proposed: (clock.next() + 2 ** 20) as CommitTimestamp };
-        const status = await router.callParticipant(home, {
-          kind: "commit",
-          id,
-          participants,
-          request,
-          votes: { timestamp: request.proposed, ignored: [] },
-        });
-        return status as CommitResult;
-      },
-    };
-    const session = new ClusterSession({ shards: router, coordinator, clock, runtime: cluster.runtime });
-    await session.transact((tx) => [EVEN, ODD].forEach((key) => void tx.write(key, batch(1))));
-  }
+  const commitAtHome = ({ cluster }: Scene) =>
+    commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void tx.write(key, batch(1))));
 
   test("shows to a later read of that shard", () =>
     inScene(async (scene) => {

@@ -46,11 +46,14 @@ export class TransactionMeter {
   shards(inner: ShardAccess): ShardAccess {
     return {
       placement: inner.placement,
+      isLocal: inner.isLocal,
       readLocally: inner.readLocally,
       predictLocally: inner.predictLocally,
       ask: async (shard, request, timeoutMs) => {
         const response = await inner.ask(shard, request, timeoutMs);
         if (request.kind === "validate") this.#noteValidation(response);
+        // TX-71: such a reader normally ends without another word.
+        if (response.kind === "read" && response.prepared !== undefined) this.#readOnly++;
         return response;
       },
     };

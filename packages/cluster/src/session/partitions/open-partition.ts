@@ -10,7 +10,7 @@ import {
   type TableAccess,
   type TableMetadata,
 } from "@khonsu/core/tables";
-import { localTable } from "../tables/local-table.ts";
+import { awaitLocalSnapshot, localTable } from "../tables/local-table.ts";
 import { ownMetadata } from "../tables/own-metadata.ts";
 import { ShardTable } from "../tables/shard-table.ts";
 import { MissingRead, type TableOperation } from "../tables/table-operation.ts";
@@ -23,6 +23,7 @@ export function partitionMetadata(
   key: string,
 ): TableMetadata {
   const { state } = operation;
+  awaitLocalSnapshot(state, key);
   // A replica in this process has it without a request.
   if (!state.tables.isKnown(key)) localTable(state, key);
   const own = operation.inPartition(layout, key);
@@ -40,6 +41,7 @@ export function openPartition(
   schema: Schema,
 ): TableAccess {
   const { state } = operation;
+  awaitLocalSnapshot(state, key);
   const local = localTable(state, key);
   if (
     local !== undefined &&

@@ -73,7 +73,7 @@ export class FixedSnapshot implements SnapshotReader {
     const tx = this.#tx;
     this.#firstReads ??= new FirstReads();
     const first = this.#firstReads;
-    const response = await first.join(reading);
+    const response = await first.join(reading, part.shard);
     // If all first reads failed before this one, it takes a snapshot of its own.
     tx.snapshot ??= (await first.snapshot) ?? response.at;
     return standsAt(response, tx.snapshot) ? response : tx.read(part, request, this.time());

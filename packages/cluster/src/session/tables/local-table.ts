@@ -37,12 +37,13 @@ import type { KeyValue, Rows } from "@khonsu/core/values";
 import type { LocalValue } from "../../ports/shard-access.ts";
 import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
+import type { RowsRead } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { refreshVersion, reportedFeatures } from "../reported-versions.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
 import { ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
-import { TableOperation } from "./table-operation.ts";
+import { MissingRead, TableOperation } from "./table-operation.ts";
 
 /** A partial record has a limited size, and beyond it whole rows cost a shard less than partial ones. */
 const PARTIAL_ROWS_MAX = 2048;
@@ -62,6 +63,22 @@ export function localHandle(
 /** The table for one operation by its own key, or undefined as for `localHandle`. */
 export function localTable(state: ClusterState, name: string): TableAccess | undefined {
   return begun(state, name);
+}
+
+/**
+ * Lets the first operation of a reader find its table in this process too. A writer's may be blind, and must
+ * then take no snapshot.
+ *
+ * @throws MissingRead
+ */
+export function awaitLocalSnapshot(state: ClusterState, name: string): void {
+  if (state.snapshot !== undefined || !state.isReadOnly || !state.supportsTables(name)) return;
+  const taking = state.takeLocalSnapshot(wholeTable(name));
+  if (taking !== undefined) throw new MissingRead(taking);
+}
+
+function wholeTable(key: string): RowsRead {
+  return { key, keyColumn: "", rows: [], query: WHOLE_TABLE_QUERY };
 }
 
 function begun(state: ClusterState, name: string): LocalTable | undefined {
@@ -138,7 +155,7 @@ class LocalTable implements TableAccess {
     const { host, tables } = state;
     if (host.shards.readLocally === undefined || !state.supportsTables(name)) return undefined;
     if (tables.isKnown(name) && tables.known(name)?.definition === undefined) return undefined;
-    const value = state.readLocally({ key: name, keyColumn: "", rows: [], query: WHOLE_TABLE_QUERY });
+    const value = state.readLocally(wholeTable(name));
     const rows = value?.value.definition === undefined ? undefined : value.value.table;
     if (rows === undefined) return undefined;
     const table = new LocalTable(state, name, value!, rows);

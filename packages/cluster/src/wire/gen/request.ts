@@ -208,6 +208,7 @@ type ReadRequestMessage = {
   readonly keptOf?: number | undefined;
   readonly omitsLargeValues?: boolean | undefined;
   readonly elapsedUs?: number | undefined;
+  readonly namesPrepared?: boolean | undefined;
 };
 export type ReadRequest = ReturnType<typeof hooks.toReadRequest>;
 export const ReadRequest: wire.Codec<ReadRequest> = {
@@ -224,6 +225,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     if (value.keptOf) writer.presentUint(9, value.keptOf);
     if (value.omitsLargeValues) writer.presentUint(10, value.omitsLargeValues ? 1 : 0);
     if (value.elapsedUs !== undefined) writer.presentUint(11, value.elapsedUs);
+    if (value.namesPrepared) writer.presentUint(12, value.namesPrepared ? 1 : 0);
   },
   read(reader) {
     let $time: ReadRequestMessage["time"] | undefined;
@@ -237,6 +239,7 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
     let $keptOf: ReadRequestMessage["keptOf"] | undefined;
     let $omitsLargeValues: ReadRequestMessage["omitsLargeValues"] | undefined;
     let $elapsedUs: ReadRequestMessage["elapsedUs"] | undefined;
+    let $namesPrepared: ReadRequestMessage["namesPrepared"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -251,11 +254,12 @@ export const ReadRequest: wire.Codec<ReadRequest> = {
         case 9: seen = wire.once(reader, seen, 256, "ReadRequest.keptOf"); $keptOf = (reader.uint32()) || undefined; break;
         case 10: seen = wire.once(reader, seen, 512, "ReadRequest.omitsLargeValues"); $omitsLargeValues = (reader.bool()) || undefined; break;
         case 11: seen = wire.once(reader, seen, 1024, "ReadRequest.elapsedUs"); $elapsedUs = reader.uint(); break;
+        case 12: seen = wire.once(reader, seen, 2048, "ReadRequest.namesPrepared"); $namesPrepared = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`ReadRequest has field ${field}`);
       }
     }
     if ($time === undefined) throw reader.malformed("ReadRequest has no time");
-    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf, omitsLargeValues: $omitsLargeValues, elapsedUs: $elapsedUs };
+    const value: wire.Mutable<ReadRequestMessage> = { kind: "read", time: $time, timestamp: $timestamp, isFresh: $isFresh, keys: $keys, ranges: $ranges, epoch: $epoch, rows: $rows, assumed: $assumed, keptOf: $keptOf, omitsLargeValues: $omitsLargeValues, elapsedUs: $elapsedUs, namesPrepared: $namesPrepared };
     return hooks.toReadRequest(value);
   },
 };
@@ -1077,6 +1081,7 @@ export type ReadResponse = {
   readonly ranges: readonly RangeResult[];
   readonly rows?: readonly FoundRows[] | undefined;
   readonly awaitsEarlier?: boolean | undefined;
+  readonly prepared?: PreparedKeys | undefined;
 };
 export const ReadResponse: wire.Codec<ReadResponse> = {
   write(writer, value) {
@@ -1086,6 +1091,7 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
     for (const item of value.ranges) wire.writeNested(writer, 4, RangeResult, item);
     for (const item of value.rows ?? wire.NO_ITEMS) wire.writeNested(writer, 5, FoundRows, item);
     if (value.awaitsEarlier) writer.presentUint(6, value.awaitsEarlier ? 1 : 0);
+    if (value.prepared !== undefined) wire.writeNested(writer, 7, PreparedKeys, value.prepared);
   },
   read(reader) {
     let $at: ReadResponse["at"] = 0 as wire.CommitTimestamp;
@@ -1094,6 +1100,7 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
     let $ranges: ReadResponse["ranges"] = wire.NO_ITEMS;
     let $rows: ReadResponse["rows"] | undefined;
     let $awaitsEarlier: ReadResponse["awaitsEarlier"] | undefined;
+    let $prepared: ReadResponse["prepared"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -1103,11 +1110,33 @@ export const ReadResponse: wire.Codec<ReadResponse> = {
         case 4: $ranges = wire.append($ranges, reader.nested(RangeResult.read)); break;
         case 5: $rows = wire.append($rows ?? wire.NO_ITEMS, reader.nested(FoundRows.read)); break;
         case 6: seen = wire.once(reader, seen, 32, "ReadResponse.awaitsEarlier"); $awaitsEarlier = (reader.bool()) || undefined; break;
+        case 7: seen = wire.once(reader, seen, 64, "ReadResponse.prepared"); $prepared = reader.nested(PreparedKeys.read); break;
         default: throw reader.unsupported(`ReadResponse has field ${field}`);
       }
     }
     const value: wire.Mutable<ReadResponse> = { kind: "read", at: $at, isNewest: $isNewest, entries: $entries, ranges: $ranges, rows: $rows };
     if ($awaitsEarlier !== undefined) value.awaitsEarlier = $awaitsEarlier;
+    if ($prepared !== undefined) value.prepared = $prepared;
+    return value;
+  },
+};
+
+export type PreparedKeys = {
+  readonly keys: readonly string[];
+};
+export const PreparedKeys: wire.Codec<PreparedKeys> = {
+  write(writer, value) {
+    for (const item of value.keys) wire.writeText(writer, 1, item);
+  },
+  read(reader) {
+    let $keys: PreparedKeys["keys"] = wire.NO_ITEMS;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: $keys = wire.append($keys, wire.checkKey(reader.string())); break;
+        default: throw reader.unsupported(`PreparedKeys has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<PreparedKeys> = { keys: $keys };
     return value;
   },
 };

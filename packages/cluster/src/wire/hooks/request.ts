@@ -9,12 +9,15 @@ import { ShardValue } from "../../shard/values/shard-value.ts";
 type Read = Extract<ShardRequest, { kind: "read" }>;
 type Migration = Extract<ShardRequest, { kind: "migration" }>;
 
-interface ReadMessage extends ReadRequest, Pick<Read, "kind" | "isFresh" | "epoch" | "elapsedUs"> {
+interface ReadMessage
+  extends ReadRequest,
+    Pick<Read, "kind" | "isFresh" | "epoch" | "elapsedUs" | "namesPrepared"> {
   readonly time: ReadTime["kind"];
   readonly timestamp: CommitTimestamp;
 }
 
-export function fromReadRequest({ kind, time, isFresh, request, epoch, elapsedUs }: Read): ReadMessage {
+export function fromReadRequest(read: Read): ReadMessage {
+  const { kind, time, isFresh, request, epoch, elapsedUs, namesPrepared } = read;
   const { keys, ranges, rows, assumed, keptOf, omitsLargeValues } = request;
   const { kind: timeKind, timestamp } = time;
   return {
@@ -30,6 +33,7 @@ export function fromReadRequest({ kind, time, isFresh, request, epoch, elapsedUs
     keptOf,
     omitsLargeValues,
     elapsedUs,
+    namesPrepared,
   };
 }
 
@@ -43,10 +47,13 @@ export function toReadRequest(message: ReadMessage): Read {
   const own = assumed === undefined ? plain : { keys, ranges, assumed };
   const whole = keptOf === undefined ? own : { ...plain, keptOf };
   const request = message.omitsLargeValues ? { ...whole, omitsLargeValues: true } : whole;
-  const { elapsedUs } = message;
+  const { elapsedUs, namesPrepared } = message;
+  if (namesPrepared && (time !== "at-least" || !isFresh))
+    throw malformed("only a read at the clock after a read index can name the prepared keys");
   if (elapsedUs !== undefined && (time === "newest" || !isFresh))
     throw malformed("only a read of a snapshot after a read index can include earlier commits");
-  const timed = { kind, time: { kind: time, timestamp }, isFresh, request };
+  const least = { kind, time: { kind: time, timestamp }, isFresh, request };
+  const timed = namesPrepared ? { ...least, namesPrepared } : least;
   const read = elapsedUs === undefined ? timed : { ...timed, elapsedUs };
   return epoch === undefined ? read : { ...read, epoch };
 }

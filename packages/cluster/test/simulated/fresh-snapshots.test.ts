@@ -1,0 +1,157 @@
+/** TX-71: a strict reader of one shard runs once beside writers, and still misses no earlier commit. */
+import { ClusterSession } from "@khonsu/cluster";
+import { rowType } from "@khonsu/core";
+import { Int32 } from "apache-arrow";
+import { describe, expect, test } from "vitest";
+import {
+  batch,
+  EVEN,
+  inCluster,
+  migration,
+  numberIn,
+  ODD,
+  outsideSession,
+  scanKeys,
+} from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { preparedKeysAt } from "../../src/shard/read.ts";
+import { commitOnlyAtHome } from "./commit-at-home.ts";
+
+const Item = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
+const READ_ONLY = { readOnly: true };
+
+const get = async (tx, key, id = 1) => (await tx.table(key, Item).get(id))?.value;
+const set = (key, value) => (tx) => tx.table(key, Item).upsert({ id: 1, value });
+
+/** The table `ODD` and its neighbour are in one shard, and `EVEN` in the other. All values are 0. */
+function inScene(where, run, options = {}) {
+  return inCluster({ delimiter: "/", ...options }, async (cluster) => {
+    const { placement, runtime } = cluster;
+    const shard = placement.shardOf(ODD);
+    const neighbour = [..."cdefgh"].find((key) => placement.shardOf(key) === shard);
+    const writer = cluster.node(1).session();
+    const commit = (body) => writer.transact(body);
+    for (const key of [ODD, EVEN, neighbour]) {
+      await runtime.settle(commit((tx) => tx.defineTable(key, Item)));
+      await runtime.settle(commit(set(key, 0)));
+    }
+    const leads = (number) => cluster.node(number).replicaOf(shard).consensus.status().isLeader;
+    const number = [1, 2, 3].find((each) => leads(each) === (where === "the leader"));
+    const { clock, coordinators: coordinator, router } = cluster.node(number);
+    const sent = [];
+    const ask = (to, request) => {
+      sent.push(request.kind);
+      return router.ask(to, request);
+    };
+    const { isLocal, readLocally } = where === "a client" ? {} : router;
+    const shards = { placement: router.placement, ask, isLocal, readLocally };
+    const own = new ClusterSession({ shards, coordinator, clock, runtime });
+    // The session learns the versions of the shards.
+    await runtime.settle(own.transact((tx) => Promise.all([get(tx, ODD), get(tx, EVEN)]), READ_ONLY));
+    sent.length = 0;
+    await runtime.settle(run({ cluster, commit, neighbour, number, own, sent, shard }));
+  });
+}
+
+describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where) => {
+  test("sees the earlier commits, and runs once although its rows change", () =>
+    inScene(where, async ({ commit, neighbour, own, sent }) => {
+      await commit(set(neighbour, 1));
+      const seen = [];
+      await own.transact(async (tx) => {
+        seen.push((await tx.table(ODD, Item).page()).rows[0].value);
+        await commit((rival) => [ODD, neighbour].forEach((key) => void set(key, 2)(rival)));
+        seen.push(await get(tx, neighbour));
+      }, READ_ONLY);
+      expect(seen).toEqual([0, 1]);
+      expect(sent).not.toContain("validate");
+      if (where !== "a client") expect(sent).toEqual(["read"]);
+    }));
+
+  test("is validated if it reads a second shard", () =>
+    inScene(where, async ({ commit, own }) => {
+      await own.catchUp();
+      for (let value = 1; value <= 3; value++) await commit(set(EVEN, value));
+      const read = async (tx) => [await get(tx, ODD), await get(tx, EVEN)];
+      expect(await own.transact(read, READ_ONLY)).toEqual([0, 3]);
+    }));
+
+  test.each([
+    ["a row", (tx) => get(tx, ODD), 1],
+    ["a value", (tx) => tx.read(ODD).then(numberIn), 1],
+  ])("sees %s of a commit that its shard has only prepared", (_, read, expected) =>
+    inScene(where, async ({ cluster, neighbour, own }) => {
+      await commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void set(key, 1)(tx)));
+      const body = (tx) => get(tx, neighbour).then(() => read(tx));
+      expect(await own.transact(body, READ_ONLY)).toBe(expected);
+    }),
+  );
+
+  test("finds a key in a range that its shard has only prepared", () =>
+    inScene(where, async ({ cluster, neighbour, own, shard }) => {
+      const prefix = [..."ijklmnopqrstuvwxyz"]
+        .map((name) => `${name}/`)
+        .find((each) => cluster.placement.shardOf(each) === shard);
+      const added = `${prefix}1`;
+      await commitOnlyAtHome(cluster, (tx) => [EVEN, added].forEach((key) => void tx.write(key, batch(1))));
+      const body = (tx) => get(tx, neighbour).then(() => scanKeys(tx, { prefix }));
+      expect(await own.transact(body, READ_ONLY)).toEqual([added]);
+    }));
+
+  test("is not held up by a prepared write of another table", () =>
+    inScene(where, async ({ cluster, neighbour, own, sent }) => {
+      await commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void set(key, 1)(tx)));
+      const body = async (tx) => [await get(tx, neighbour), await get(tx, neighbour, 2)];
+      expect(await own.transact(body, READ_ONLY)).toEqual([0, undefined]);
+      expect(sent).not.toContain("validate");
+    }));
+
+  test("gets no snapshot from a node that is cut off", () =>
+    inScene(where, async ({ cluster, number, own }) => {
+      cluster.isolate(number);
+      const other = cluster.node((number % 3) + 1).session();
+      await other.transact(set(ODD, 1));
+      const reading = own.transact(async (tx) => [await get(tx, ODD), await get(tx, ODD, 2)], READ_ONLY);
+      await cluster.runtime.sleep(1000);
+      cluster.heal();
+      expect(await reading).toEqual([1, undefined]);
+    }));
+
+  test("is validated by a shard of an earlier release", () =>
+    inScene(
+      where,
+      async ({ own, sent }) => {
+        await own.transact(async (tx) => [await get(tx, ODD), await get(tx, ODD, 2)], READ_ONLY);
+        expect(sent).toContain("validate");
+      },
+      { featureVersionOf: () => 8 },
+    ));
+});
+
+test("a shard names no keys below its clock, or for another key map", () =>
+  inScene("the leader", async ({ cluster, number, shard }) => {
+    const { machine } = cluster.node(number).replicaOf(shard).log;
+    expect(preparedKeysAt(machine, machine.clock, undefined)).toEqual([]);
+    expect(preparedKeysAt(machine, machine.clock - 1, undefined)).toBeUndefined();
+    expect(preparedKeysAt(machine, machine.clock, 1)).toBeUndefined();
+  }));
+
+test("a reader with an old key map sees what the new shard has committed", () =>
+  inCluster({}, async (cluster) => {
+    const { runtime } = cluster;
+    const keys = [..."acdefghijklmnop"].filter((key) => cluster.placement.shardOf(key) === 1);
+    const setAll = (value) =>
+      cluster
+        .node(1)
+        .session()
+        .transact((tx) => keys.forEach((key) => void set(key, value)(tx)));
+    const own = outsideSession(cluster);
+    const readAll = async (tx) => {
+      const values = [];
+      for (const key of keys) values.push(await get(tx, key));
+      return values;
+    };
+    await runtime.settle(setAll(0).then(() => own.transact(readAll, READ_ONLY)));
+    await migration(cluster, { kind: "split", shard: 1 });
+    await runtime.settle(setAll(1));
+    expect(await runtime.settle(own.transact(readAll, READ_ONLY))).toEqual(keys.map(() => 1));
+  }));
