@@ -29,8 +29,8 @@ const mutants: readonly Mutant[] = [
     name: "tb-21-update-not-checked",
     description: "The change of a stored row skips the checks.",
     file: core("rules/row-writes.ts"),
-    search: "  table.check(now);\n",
-    replace: "",
+    search: "now !== undefined && !table.passesChecks(now)",
+    replace: "now === cells",
   },
   {
     name: "tb-22-rollback-keeps-verified",

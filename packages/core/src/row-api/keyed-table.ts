@@ -240,8 +240,7 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#openAt(key, true);
     const binding = this.#bind(open);
-    if (open.hasRules)
-      return this.#rules().update(open.table, binding, key, changes, this.#policy) as boolean;
+    if (open.hasRules) return this.#rules().update(open, binding, key, changes, this.#policy) as boolean;
     let cells: Cells;
     try {
       cells = binding.cellsOfChanges(changes, key, this.#name);

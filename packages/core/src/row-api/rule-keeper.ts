@@ -43,7 +43,7 @@ export interface RuleKeeper {
   insert(open: TableAccess, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<unknown>;
   upsert(table: Table, binding: CellBinding, row: object, policy: ConflictPolicy): MaybePromise<void>;
   update(
-    table: Table,
+    open: TableAccess,
     binding: CellBinding,
     key: unknown,
     changes: object,

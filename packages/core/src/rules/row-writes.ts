@@ -3,7 +3,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
-import { cellsOf } from "../engine/table-reader.ts";
+import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { TableAccess } from "../row-api/table-access.ts";
 import { checkUnique } from "../row-api/table-ranges.ts";
@@ -129,8 +129,13 @@ function tryAdding({ write, cells, isInsert }: NewRow, open: TableAccess): boole
   return true;
 }
 
-function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cells | undefined): PendingRow {
-  const row = new PendingRow(key, cells, -1, policy.onConflict as RowResolution);
+function pendingRow(
+  { policy, nullFields }: RowWrite,
+  key: KeyValue,
+  cells: Cells | undefined,
+  rowId = -1,
+): PendingRow {
+  const row = new PendingRow(key, cells, rowId, policy.onConflict as RowResolution);
   if (nullFields !== undefined) row.nullFields = nullFields;
   return row;
 }
@@ -163,39 +168,91 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
   const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
   const old = key === undefined ? undefined : yield* wait(storedRow(store, table, key));
   if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));
-  else yield* changeRow(write, key!, old, cells, false);
+  else yield* changeRow({ write, key: key!, cells, checksUnique: false }, old);
 }
 
-export function* updateRow(write: RowWrite, key: KeyValue, cells: Cells): Flow<boolean> {
-  const old = yield* wait(storedRow(write.store, write.table, key));
-  if (old !== undefined) yield* changeRow(write, key, old, cells, true);
+/**
+ * Returns whether the row exists.
+ *
+ * @param open the table or the row's partition, which the caller has opened already
+ */
+export function updateRow(
+  write: RowWrite,
+  key: KeyValue,
+  cells: Cells,
+  open: TableAccess,
+): MaybePromise<boolean> {
+  const { store, table } = write;
+  const change: RowChange = { write, key, cells, checksUnique: true };
+  if (table.mayLoseValues && assignsAny(cells, table.uniquePositions)) return run(updateWithCascade(change));
+  return open.isCurrent ? tryChanging(change, open) : store.use(table, tryChanging.bind(undefined, change));
+}
+
+interface RowChange {
+  readonly write: RowWrite;
+  readonly key: KeyValue;
+  /** Those that it assigns. */
+  readonly cells: Cells;
+  /** False if the commit checks the unique indexes. */
+  readonly checksUnique: boolean;
+}
+
+function* updateWithCascade(change: RowChange): Flow<boolean> {
+  const old = yield* wait(storedRow(change.write.store, change.write.table, change.key));
+  if (old !== undefined) yield* changeRow(change, old);
   return old !== undefined;
 }
 
-function* changeRow(
-  write: RowWrite,
-  key: KeyValue,
-  old: CellRow,
-  cells: Cells,
-  checksUnique: boolean,
-): Flow<void> {
-  const { store, obligations, table, policy } = write;
-  const now = withMissingCells(cells, old);
-  table.check(now);
-  function* change(): Flow<void> {
-    yield* wait(
-      store.use(table, (open) => {
-        if (checksUnique && open.table.hasUniqueCell(cells)) checkUnique(open, key, cells, old);
-        const isWhole =
-          open.writesWholeRows || policy.onConflict === "replace" || policy.onConflict === "append";
-        open.write(pendingRow(write, key, isWhole ? now : cells), policy);
-      }),
-    );
-    obligations.addRow(table, now, old);
-    store.sequences.noteChange(table, now, old);
-    if (table.mayLoseValues) yield* cascade(store, obligations, table, [{ old, now }]);
+function* changeRow(change: RowChange, old: CellRow): Flow<void> {
+  const { store, obligations, table } = change.write;
+  function* steps(): Flow<void> {
+    yield* wait(store.use(table, (open) => writeChange(change, open, old)));
+    if (table.mayLoseValues)
+      yield* cascade(store, obligations, table, [{ old, now: withMissingCells(change.cells, old) }]);
   }
-  yield* table.mayLoseValues ? atomically(store, change()) : change();
+  yield* table.mayLoseValues ? atomically(store, steps()) : steps();
+}
+
+function tryChanging(change: RowChange, open: TableAccess): boolean {
+  const found = open.find(change.key, true);
+  if (found !== undefined) writeChange(change, open, found);
+  return found !== undefined;
+}
+
+/** The rules cost nothing unless the change assigns one of their columns, and then read only those. */
+function writeChange({ write, key, cells, checksUnique }: RowChange, open: TableAccess, found: Found): void {
+  const { store, obligations, table, policy } = write;
+  const old = assignsAny(cells, table.testedPositions)
+    ? someCells(open, found, table.testedPositions)
+    : undefined;
+  const now = old && withMissingCells(cells, old);
+  // The message shows the key too.
+  if (now !== undefined && !table.passesChecks(now)) table.check(completed(cells, open, found));
+  if (checksUnique && open.table.hasUniqueCell(cells)) checkUnique(open, key, cells, found);
+  const isWhole = open.writesWholeRows || policy.onConflict === "replace" || policy.onConflict === "append";
+  open.write(
+    pendingRow(write, key, isWhole ? completed(cells, open, found) : cells, open.rowIdOf(found)),
+    policy,
+  );
+  if (now === undefined) return;
+  obligations.addRow(table, now, old);
+  store.sequences.noteChange(table, now, old!);
+}
+
+function assignsAny(cells: Cells, positions: readonly number[]): boolean {
+  for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
+  return false;
+}
+
+function someCells({ table }: TableAccess, found: Found, positions: readonly number[]): Cells {
+  if (typeof found !== "number") return found;
+  const cells = new Array<Cell | undefined>(table.schema.fields.length);
+  for (let i = 0; i < positions.length; i++) cells[positions[i]!] = table.rows.cell(found, positions[i]!);
+  return cells;
+}
+
+function completed(cells: Cells, open: TableAccess, found: Found): Cells {
+  return withMissingCells(cells, cellsOf(open.table, found));
 }
 
 export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {

@@ -93,6 +93,8 @@ export class RuledTable {
   readonly references: readonly BoundReference[];
   /** The columns of the checks and the references. */
   readonly ruledPositions: readonly number[];
+  /** The same, and those of the sequences. */
+  readonly testedPositions: readonly number[];
   /** The columns of the key and the unique indexes. */
   readonly uniquePositions: readonly number[];
   /** Whether a conflict always aborts (TB-25). */
@@ -136,6 +138,9 @@ export class RuledTable {
     const used = rules.checks.flatMap(({ condition }) => columnsOfCondition(condition));
     this.ruledPositions = [
       ...new Set(this.#positionsOf([...used, ...rules.references.flatMap(({ on }) => on)])),
+    ];
+    this.testedPositions = [
+      ...new Set([...this.ruledPositions, ...this.sequences.map(({ position }) => position)]),
     ];
     this.uniquePositions = [
       ...new Set(this.indexes.flatMap((layout) => (layout.definition.unique ? layout.positions : []))),
@@ -200,13 +205,10 @@ export class RuledTable {
    * @param batch its columns have the values of the table's columns with the same names
    */
   readerOf({ schema, data }: RecordBatch): (row: number) => Cells {
-    const drawn = this.sequences.map(({ position }) => position);
-    const columns = [...new Set([...this.uniquePositions, ...this.ruledPositions, ...drawn])].flatMap(
-      (position) => {
-        const column = data.children[schema.names.indexOf(this.schema.fields[position]!.name)];
-        return column === undefined ? [] : [{ position, column, type: cellTypeOf(column.type) }];
-      },
-    );
+    const columns = [...new Set([...this.uniquePositions, ...this.testedPositions])].flatMap((position) => {
+      const column = data.children[schema.names.indexOf(this.schema.fields[position]!.name)];
+      return column === undefined ? [] : [{ position, column, type: cellTypeOf(column.type) }];
+    });
     const none: (Cell | undefined)[] = this.schema.fields.map(() => undefined);
     return (row) => {
       const cells = none.slice();
@@ -223,6 +225,12 @@ export class RuledTable {
       if (isSelected(read(row)))
         rows.push(batch.data.children.map((column) => cellTypeOf(column.type).read(column, row)));
     return rows;
+  }
+
+  passesChecks(cells: Cells): boolean {
+    const checks = this.#checks;
+    for (let i = 0; i < checks.length; i++) if (checks[i]!.test(cells) === false) return false;
+    return true;
   }
 
   /** @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` */

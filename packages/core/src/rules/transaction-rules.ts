@@ -79,15 +79,22 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
   }
 
   update(
-    table: Table,
+    open: TableAccess,
     binding: CellBinding,
     key: unknown,
     changes: object,
     policy: ConflictPolicy,
   ): MaybePromise<boolean> {
+    const { table } = open;
     const write = this.#rowWrite(table, binding, policy, binding.extraFieldsIn(changes));
     const cells = binding.cellsOfChanges(changes, key, table.name);
-    return this.#run(table.name, updateRow(write, binding.keyOf(key), cells));
+    const wanted = binding.keyOf(key);
+    try {
+      const updated = updateRow(write, wanted, cells, open);
+      return updated instanceof Promise ? this.#noting(table.name, updated) : updated;
+    } catch (error) {
+      throw this.store.noteRefusal(table.name, error);
+    }
   }
 
   delete(table: Table, binding: CellBinding, key: KeyValue, policy: ConflictPolicy): MaybePromise<void> {
