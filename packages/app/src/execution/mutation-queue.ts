@@ -140,7 +140,7 @@ export class MutationQueue {
     let last: OpenBatch | undefined;
     for (;;) {
       // The calls that arrive in this turn join the batch, and the node's timers and sockets are served.
-      if (this.#waiting.length > 0 || last?.isEnded === false) await new Promise<void>(nextTurn);
+      if (this.#waiting.length > 0 || last?.mayBePredicted) await new Promise<void>(nextTurn);
       if (last?.isEnded === true) {
         last = undefined;
         if (this.#isRemovalDue) await this.#removeExpiredOutcomes();
