@@ -279,6 +279,7 @@ export class ClusterAttempts
       endedAt,
       runMs: endedAt - this.#bodyBegunAt - (last.commitAttempt?.heldMs ?? 0),
       hasWrites: last.writes.entries.length > 0,
+      isReadOnly: last.isReadOnly,
       isSerializable: last.isolation === "serializable",
       certification: this.#wantedCertification ? certification : undefined,
       claim: this.#claim?.finishAttempt(),

@@ -64,6 +64,14 @@ test("a serializable reader backs off, and gets a certified snapshot after a sec
   expect(after([{ ...READER, isSerializable: false }]).kind).toBe("backoff");
 });
 
+test("a read-only transaction gets a certified snapshot for its second attempt, but not after an outage", () => {
+  expect(after([{ ...READER, isReadOnly: true }], 0)).toMatchObject({
+    kind: "certifiedSnapshot",
+    scope: "reads",
+  });
+  expect(after([{ ...OUTAGE, isReadOnly: true }], 0).kind).toBe("backoff");
+});
+
 test("a certified snapshot is widened once, and otherwise repeated after ten failures", () => {
   const granted: FailedAttempt = { ...READER, certification: "granted" };
   expect(after([READER, granted])).toMatchObject({ kind: "certifiedSnapshot", scope: "everything" });

@@ -46,6 +46,7 @@ export interface FailedAttempt {
   readonly runMs: number;
   readonly hasWrites: boolean;
   readonly isSerializable: boolean;
+  readonly isReadOnly?: boolean;
   /** Set if it asked for a certified snapshot. */
   readonly certification?: "granted" | "denied" | undefined;
   /** Set if it had a claim. */
@@ -66,6 +67,7 @@ interface WriterLosses {
 export interface RetryHistory {
   readonly failures: number;
   readonly lastLoss?: FailedAttempt["loss"];
+  readonly isReadOnly?: boolean | undefined;
   /** When the first attempt began that writers have outdated. Undefined once `writer` is set. */
   readonly outdatedSince?: number | undefined;
   /** The last request for a certified snapshot, and the number of failures from which another may follow. */
@@ -90,10 +92,13 @@ export type NextAttempt = { readonly backoffRound: number } & (
 );
 
 export function nextAttempt(history: RetryHistory, now: number): NextAttempt {
-  const { certification, failures, lastLoss, outdatedSince = now, writer } = history;
+  const { certification, failures, isReadOnly, lastLoss, outdatedSince, writer } = history;
   const wantsLock = lastLoss !== undefined && (lastLoss !== "invalid" || writer !== undefined);
   const backoffRound = wantsLock ? Math.max(0, failures - UNPAUSED_LOCKS) : failures;
-  if (now - outdatedSince >= STARVED_MS && failures >= (certification?.nextAt ?? 0)) {
+  // Waiting gains a declared reader nothing, since the writers that have outdated it rarely stop.
+  const isStarving =
+    outdatedSince !== undefined && (isReadOnly === true || now - outdatedSince >= STARVED_MS);
+  if (isStarving && failures >= (certification?.nextAt ?? 0)) {
     // If a certified snapshot did not help, each attempt reads other keys.
     const scope = certification?.wasGranted === true ? "everything" : "reads";
     return { kind: "certifiedSnapshot", scope, backoffRound };
@@ -126,6 +131,7 @@ export function afterFailure(history: RetryHistory, attempt: FailedAttempt): Ret
   return {
     failures: history.failures + 1,
     lastLoss: attempt.loss,
+    isReadOnly: attempt.isReadOnly,
     outdatedSince: writer === undefined ? (history.outdatedSince ?? outdatedAt) : undefined,
     certification: certificationAfter(history, attempt),
     writer,

@@ -75,6 +75,19 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
       expect(await own.transact(read, READ_ONLY)).toEqual([0, 3]);
     }));
 
+  test("of two shards runs twice beside writers of both", () =>
+    inScene(where, async ({ commit, own }) => {
+      const seen = [];
+      await own.transact(async (tx) => {
+        seen.push([await get(tx, ODD), await get(tx, EVEN)]);
+        await commit((rival) => [ODD, EVEN].forEach((key) => void set(key, seen.length)(rival)));
+      }, READ_ONLY);
+      expect(seen).toEqual([
+        [0, 0],
+        [1, 1],
+      ]);
+    }));
+
   test.each([
     ["a row", (tx) => get(tx, ODD), 1],
     ["a value", (tx) => tx.read(ODD).then(numberIn), 1],

@@ -20,6 +20,8 @@ const Item = rowType(
 );
 const OnlyKey = rowType({ id: new Int32() }, { key: "id" });
 const ROWS = 20_000;
+/** The last one that validates a reader of one shard (TX-71). */
+const VALIDATING_VERSION = 8;
 const BATCH = Item.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, code: id })));
 
 const codeOf = (commit: Promise<unknown>) =>
@@ -198,7 +200,7 @@ test.each([
     await tx.table("t", Item).get(5);
     await tx.read(key);
     expect(await codeOf(tx.commit())).toBe(expected);
-  }),
+  }, VALIDATING_VERSION),
 );
 
 test("a range has the rows of a row type that lacks the indexed column", () =>
@@ -246,7 +248,7 @@ describe("the current key of a scan", () => {
         await tx.commit();
         const reads = (readOnly ? ["absent"] : ["absent", "small"]).map((key) => ({ key }));
         expect(traffic.requests.at(-1)).toMatchObject({ validation: { reads } });
-      }),
+      }, VALIDATING_VERSION),
   );
 
   test("is read again under read committed", () =>
