@@ -4,21 +4,13 @@
  * and on a shard's leader it already runs them (AP-5). This file decides what follows each way in which a
  * batch can end (AP-6).
  */
-import { isKhonsuError, type TransactionContext } from "@khonsu/core";
+import { isKhonsuError } from "@khonsu/core";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
-import { ALONE, BatchAttempt, type BatchedCall, STALLED, STUCK } from "./batch.ts";
-import {
-  type AppStore,
-  BATCH_RETRIES,
-  type Call,
-  IN_DOUBT,
-  isInDoubt,
-  isOutage,
-  SERIALIZABLE,
-  UNAVAILABLE,
-} from "./call.ts";
+import { ALONE, type BatchedCall, STALLED, STUCK } from "./batch.ts";
+import { BatchRun, type CallSupply } from "./batch-run.ts";
+import { type AppStore, type Call, IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./call.ts";
 import type { Environment } from "./environment.ts";
 import { OpenBatch, type PreviousBatch } from "./open-batch.ts";
 import { OutcomeLogs } from "./outcome-logs.ts";
@@ -226,51 +218,14 @@ export class MutationQueue {
     batch?: OpenBatch,
     previous?: PreviousBatch,
   ): Promise<QueuedCall[]> {
-    const { limits, nextTurn } = this.#environment;
-    let calls = this.#withoutExpired(offered);
-    let onlyReserves = calls.every(({ isEvicted }) => isEvicted);
-    let replies: (string | undefined)[] = [];
-    let before = previous;
-    // After a timeout the body may still be running.
-    let isOver = false;
-    const body = async (tx: TransactionContext) => {
-      const attempt = new BatchAttempt(tx, this.#logs, before);
-      const isAhead = before !== undefined;
-      before = undefined;
-      if (!isAhead && previous !== undefined) await previous.ended;
-      await attempt.run(calls);
-      if (isAhead) {
-        await previous!.ended;
-        // The replies to the previous batch are sent first, and further calls may arrive.
-        await new Promise<void>(nextTurn);
-        const room = attempt.isFull || isOver ? 0 : limits.batchCallsMax - calls.length;
-        const more = this.#withoutExpired(this.#takeBatch(attempt.follows, room));
-        onlyReserves &&= more.every(({ isEvicted }) => isEvicted);
-        calls = calls.concat(more);
-        await attempt.run(calls);
-      }
-      if (isOver) return;
-      attempt.finish();
-      // The next batch runs those that had no turn.
-      this.#putBack(calls.filter((_, i) => attempt.replies[i] === undefined));
-      calls = calls.filter((_, i) => attempt.replies[i] !== undefined);
-      replies = attempt.replies.filter((reply) => reply !== undefined);
-      batch?.onExecuted(attempt);
+    const supply: CallSupply<QueuedCall> = {
+      take: (earlier, countMax) => this.#withoutExpired(this.#takeBatch(earlier, countMax)),
+      putBack: (calls) => this.#putBack(calls),
+      onExecuted: (attempt) => batch?.onExecuted(attempt),
     };
-    const options = {
-      ...SERIALIZABLE,
-      maxRetries: BATCH_RETRIES,
-      timeout: limits.timeoutMs,
-      after: previous?.prediction,
-    };
-    let failure: { readonly error: unknown } | undefined;
-    try {
-      if (calls.length > 0) await this.#store.transact(body, options);
-    } catch (error) {
-      failure = { error };
-    }
-    isOver = true;
-    if (previous !== undefined) await previous.ended;
+    const run = new BatchRun(this.#withoutExpired(offered), this.#logs, supply, previous);
+    const failure = await run.commit(this.#store);
+    const { calls, onlyReserves, replies } = run;
     if (failure?.error === STUCK) return calls;
     const isDoubtful = failure !== undefined && isInDoubt(failure.error);
     const left: QueuedCall[] = [];

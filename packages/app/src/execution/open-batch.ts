@@ -1,10 +1,6 @@
 /** A batch until all of its calls are answered or queued again, as the next batch sees it. */
+import { internalsOf } from "@khonsu/core/tables";
 import type { BatchAttempt, PredictedAttempt } from "./batch.ts";
-
-/** A transaction of a session in a node (TX-70). */
-interface Predictable {
-  predictCommit?(): PredictedAttempt["prediction"] | undefined;
-}
 
 export interface PreviousBatch extends PredictedAttempt {
   readonly ended: Promise<void>;
@@ -37,12 +33,12 @@ export class OpenBatch {
   }
 
   get mayBePredicted(): boolean {
-    return (this.#attempt?.tx as Predictable | undefined)?.predictCommit !== undefined;
+    return this.#attempt !== undefined && internalsOf(this.#attempt.tx).predictCommit !== undefined;
   }
 
   predict(): PredictedAttempt | undefined {
     const attempt = this.#attempt;
-    const prediction = (attempt?.tx as Predictable | undefined)?.predictCommit?.();
+    const prediction = attempt && internalsOf(attempt.tx).predictCommit?.();
     return prediction && { attempt: attempt!, prediction };
   }
 }

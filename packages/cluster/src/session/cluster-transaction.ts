@@ -130,7 +130,7 @@ export class ClusterTransaction
     return this.#state.stale?.snapshot?.ageMs;
   }
 
-  /** While it commits: what another transaction can follow, if a local replica knows it. @internal */
+  /** @internal */
   predictCommit(): Prediction | undefined {
     const { commitAttempt, host, status } = this.#state;
     const id = status === "committing" ? commitAttempt?.pending : undefined;

@@ -74,6 +74,11 @@ export interface TransactionInternals {
    * @param onLeave is called in place of any later read or write in another shard
    */
   routeTo(partition: string, onLeave?: () => never): void;
+  /**
+   * While it commits: the result that another transaction can follow, by the option `after` of `transact`
+   * (TX-70). Only a cluster offers it, and only a leader in this process knows it.
+   */
+  predictCommit(): { readonly hasHeld: boolean | undefined } | undefined;
 }
 
 /**

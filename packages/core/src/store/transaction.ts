@@ -84,7 +84,7 @@ import { TransactionHandle } from "./transaction-handle.ts";
 
 export class Transaction
   extends TransactionHandle
-  implements OpenTransaction, Omit<TransactionInternals, "routeTo">
+  implements OpenTransaction, Omit<TransactionInternals, "routeTo" | "predictCommit">
 {
   readonly #state: TransactionState;
   readonly #scope: number;
