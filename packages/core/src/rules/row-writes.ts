@@ -22,6 +22,8 @@ export interface RowWrite {
   readonly store: RuleStore;
   readonly obligations: Obligations;
   readonly table: RuledTable;
+  /** Where its rows are: the partition, if the call has found one, and else the table. */
+  readonly holder: RuledTable;
   readonly policy: ConflictPolicy;
   /** As in `PendingRow`. */
   readonly nullFields: PendingRow["nullFields"];
@@ -82,12 +84,12 @@ function drawAndAdd(row: NewRow): MaybePromise<Cells> {
 
 function addWith(row: NewRow, drawn: number | undefined): MaybePromise<Cells> {
   const { write, cells, inKey, open } = row;
-  const { store, table } = write;
+  const { holder, store, table } = write;
   if (inKey !== undefined) cells[inKey.position] = withinRange(table, inKey, drawn!);
   checkComplete(table, cells);
   table.check(cells);
   const adding =
-    open?.isCurrent === true ? tryAdding(row, open) : store.use(table, tryAdding.bind(undefined, row));
+    open?.isCurrent === true ? tryAdding(row, open) : store.use(holder, tryAdding.bind(undefined, row));
   return adding instanceof Promise ? adding.then(endAdding.bind(undefined, row)) : endAdding(row, adding);
 }
 
@@ -156,7 +158,7 @@ export function storedRow(
 
 /** A row with a generated key is always new. A constant in the key finds the row as a given value does. */
 export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Filler[]): Flow<void> {
-  const { store, table } = write;
+  const { holder, store, table } = write;
   const cells = given as (Cell | undefined)[];
   for (const filler of fillers)
     if (filler.isConstant && cells[filler.position] === undefined && table.isInKey(filler))
@@ -166,7 +168,7 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
   if (hasKey && isBlind) store.sequences.noteOverwrite(table);
   const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
-  const old = key === undefined ? undefined : yield* wait(storedRow(store, table, key));
+  const old = key === undefined ? undefined : yield* wait(storedRow(store, holder, key));
   if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));
   else yield* changeRow({ write, key: key!, cells, checksUnique: false }, old);
 }
@@ -182,10 +184,10 @@ export function updateRow(
   cells: Cells,
   open: TableAccess,
 ): MaybePromise<boolean> {
-  const { store, table } = write;
+  const { holder, store, table } = write;
   const change: RowChange = { write, key, cells, checksUnique: true };
   if (table.mayLoseValues && assignsAny(cells, table.uniquePositions)) return run(updateWithCascade(change));
-  return open.isCurrent ? tryChanging(change, open) : store.use(table, tryChanging.bind(undefined, change));
+  return open.isCurrent ? tryChanging(change, open) : store.use(holder, tryChanging.bind(undefined, change));
 }
 
 interface RowChange {
@@ -198,15 +200,15 @@ interface RowChange {
 }
 
 function* updateWithCascade(change: RowChange): Flow<boolean> {
-  const old = yield* wait(storedRow(change.write.store, change.write.table, change.key));
+  const old = yield* wait(storedRow(change.write.store, change.write.holder, change.key));
   if (old !== undefined) yield* changeRow(change, old);
   return old !== undefined;
 }
 
 function* changeRow(change: RowChange, old: CellRow): Flow<void> {
-  const { store, obligations, table } = change.write;
+  const { holder, store, obligations, table } = change.write;
   function* steps(): Flow<void> {
-    yield* wait(store.use(table, (open) => writeChange(change, open, old)));
+    yield* wait(store.use(holder, (open) => writeChange(change, open, old)));
     if (table.mayLoseValues)
       yield* cascade(store, obligations, table, [{ old, now: withMissingCells(change.cells, old) }]);
   }
@@ -256,20 +258,20 @@ function completed(cells: Cells, open: TableAccess, found: Found): Cells {
 }
 
 export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
-  const { store, table, policy } = write;
+  const { holder, store, table, policy } = write;
   store.sequences.noteRemoval(table);
   if (table.rules.referrers.length === 0)
-    return yield* wait(store.use(table, (open) => open.write(pendingRow(write, key, undefined), policy)));
-  const old = yield* wait(storedRow(store, table, key));
+    return yield* wait(store.use(holder, (open) => open.write(pendingRow(write, key, undefined), policy)));
+  const old = yield* wait(storedRow(store, holder, key));
   if (old !== undefined) yield* atomically(store, deleteRows(write, [old]));
 }
 
 /** Call it above a savepoint. @param rows that the transaction has read */
 export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<void> {
-  const { store, obligations, table, policy } = write;
+  const { holder, store, obligations, table, policy } = write;
   store.sequences.noteRemoval(table);
   yield* wait(
-    store.use(table, (open) => {
+    store.use(holder, (open) => {
       for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);
     }),
   );

@@ -282,7 +282,15 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     assertKeyedBy(definition, table.keyColumn, type.keyColumn, name);
     // A `SpreadTable` guards the partitions that it opens.
     if (name !== table.name || definition!.partitioning === undefined) store.guardRules(name);
-    return { store, obligations: this.#obligations, table, policy: policyFor(table, policy), nullFields };
+    const holder = name === table.name ? table : RuledTable.of(name, schema, definition!);
+    return {
+      store,
+      obligations: this.#obligations,
+      table,
+      holder,
+      policy: policyFor(table, policy),
+      nullFields,
+    };
   }
 
   /**
@@ -302,7 +310,14 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
       const table = yield* tableIn(store, name);
       if (table === undefined) yield* wait(undeclared());
       else
-        yield* flowOf({ store, obligations, table, policy: policyFor(table, policy), nullFields: undefined });
+        yield* flowOf({
+          store,
+          obligations,
+          table,
+          holder: table,
+          policy: policyFor(table, policy),
+          nullFields: undefined,
+        });
     }
     return this.#atomically(name, write());
   }
