@@ -50,6 +50,8 @@ const CALL_MS = 2000;
 const LEADER_POLL_MS = 50;
 /** The timeout for one node to report its safe timestamp, in milliseconds. */
 const REACH_MS = 1000;
+/** How long a reader waits for the follower on its node before it turns to the leader, in milliseconds. */
+const OWN_FOLLOWER_MS = 250;
 /** The maximum delay after the first round without a response, and the overall maximum, in milliseconds. */
 const PAUSE_MIN_MS = 10;
 const PAUSE_MAX_MS = 200;
@@ -121,7 +123,9 @@ export class Router implements ShardAccess {
     const reasons = new Map<number, string>();
     for (let round = 0; ; round++) {
       for (const node of this.#candidates(shard, request)) {
-        const response = await this.#callNode(node, shard, request, callMs);
+        const isDetour = round === 0 && takesSnapshotHere(request) && this.#isOwnFollower(node, shard);
+        const waitMs = isDetour ? Math.min(callMs, OWN_FOLLOWER_MS) : callMs;
+        const response = await this.#callNode(node, shard, request, waitMs);
         if (response.kind === "clock-skew") {
           this.#options.onClockSkew?.();
           throw skewed(response.clock);
@@ -288,9 +292,13 @@ export class Router implements ShardAccess {
     if (request.kind !== "read") return false;
     const clock = this.#options.clockOf?.(shard);
     if (clock === undefined) return false;
-    // TX-71: the session goes on to read this replica, which therefore has to reach the read index.
-    if (request.namesPrepared === true && isEmptyRead(request.request)) return !this.#avoidsSelf(shard);
+    if (takesSnapshotHere(request)) return !this.#avoidsSelf(shard);
     return !request.isFresh && request.time.kind === "exact" && clock >= request.time.timestamp;
+  }
+
+  #isOwnFollower(node: number, shard: number): boolean {
+    const { leaderOf, self } = this.#options;
+    return node === self && leaderOf?.(shard) !== self;
   }
 
   #avoidsSelf(shard: number): boolean {
@@ -298,6 +306,11 @@ export class Router implements ShardAccess {
     const avoided = this.#avoided.get(shard);
     return avoided !== undefined && avoided.node === self && runtime.now() < avoided.until;
   }
+}
+
+/** TX-71: the session goes on to read the replica on its node, which has to reach the read index. */
+function takesSnapshotHere(request: ShardRequest): boolean {
+  return request.kind === "read" && request.namesPrepared === true && isEmptyRead(request.request);
 }
 
 /** TX-60: any replica can serve such a read, but the leader knows best which commits are concurrent. */

@@ -2,7 +2,7 @@
 import { ClusterSession } from "@khonsu/cluster";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
   batch,
   EVEN,
@@ -129,6 +129,38 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
       expect(await reading).toEqual([1, undefined]);
     }));
 
+  test("runs again after `retry`, once a row has changed", () =>
+    inScene(where, async ({ cluster, commit, neighbour, own }) => {
+      const body = async (tx) => (await get(tx, neighbour)) + (await get(tx, ODD)) || tx.retry();
+      const waiting = own.transact(body, READ_ONLY);
+      await cluster.runtime.sleep(100);
+      await commit(set(ODD, 1));
+      expect(await waiting).toBe(1);
+    }));
+
+  test("ends with its signal while it takes its snapshot", () =>
+    inScene(where, async ({ cluster, number, own }) => {
+      cluster.isolate(number);
+      const controller = new AbortController();
+      const body = (tx) => Promise.all([get(tx, ODD), get(tx, ODD, 2)]);
+      const reading = own.transact(body, { ...READ_ONLY, signal: controller.signal });
+      await cluster.runtime.sleep(10);
+      controller.abort();
+      await expect(reading).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
+      // The request fails later, which must not be an unhandled rejection.
+      await cluster.runtime.sleep(15_000);
+    }));
+
+  test("outside `transact` commits although its rows change", () =>
+    inScene(where, async ({ commit, neighbour, own, sent }) => {
+      using tx = own.begin(READ_ONLY);
+      expect(await get(tx, ODD)).toBe(0);
+      await commit((rival) => [ODD, neighbour].forEach((key) => void set(key, 1)(rival)));
+      expect(await get(tx, neighbour)).toBe(0);
+      await tx.commit();
+      expect(sent).not.toContain("validate");
+    }));
+
   test("is validated by a shard of an earlier release", () =>
     inScene(
       where,
@@ -139,6 +171,17 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
       { featureVersionOf: () => 8 },
     ));
 });
+
+test("a reader turns to the leader if its own replica lags", () =>
+  inScene("a follower", async ({ cluster, commit, number, own, shard }) => {
+    const { runtime } = cluster;
+    const { consensus } = cluster.node(number).replicaOf(shard);
+    vi.spyOn(consensus, "readBarrier").mockReturnValue(new Promise(() => {}));
+    await commit(set(ODD, 1));
+    const begunAt = runtime.now();
+    expect(await own.transact((tx) => get(tx, ODD), READ_ONLY)).toBe(1);
+    expect(runtime.now() - begunAt).toBeLessThan(500);
+  }));
 
 test("a shard names no keys below its clock, or for another key map", () =>
   inScene("the leader", async ({ cluster, number, shard }) => {
