@@ -412,7 +412,7 @@ export class ShardReplica {
     const markOfStart = elapsedUs === undefined ? undefined : this.#markFinder(elapsedUs);
     if (isAfterBarrier) await consensus.readBarrier();
     // Even a read without keys reports on the commits that a migration brings.
-    if (markOfStart !== undefined) await this.#awaitEpoch(epoch, this.#deadline());
+    if (markOfStart !== undefined || namesPrepared) await this.#awaitEpoch(epoch, this.#deadline());
     const snapshot = time.kind === "exact" ? time.timestamp : TIMESTAMP_MAX;
     const indexed = request.rows && log.keyIndexes?.forReads(request.rows, log.machine.versions, snapshot);
     if (indexed !== undefined) await indexed;

@@ -183,6 +183,20 @@ test("a reader turns to the leader if its own replica lags", () =>
     expect(runtime.now() - begunAt).toBeLessThan(500);
   }));
 
+test("a shard gives a fresh snapshot only once it has the keys that the reader expects", () =>
+  inCluster({}, async (cluster) => {
+    const { runtime } = cluster;
+    const { router } = cluster.node(1);
+    const [time, request] = [
+      { kind: "at-least", timestamp: 0 },
+      { keys: [], ranges: [] },
+    ];
+    const read = { kind: "read", time, isFresh: true, namesPrepared: true, request, epoch: 1 };
+    const asking = router.ask(0, read);
+    await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+    expect(await runtime.settle(asking)).toMatchObject({ prepared: { keys: [] } });
+  }));
+
 test("a shard names no keys below its clock, or for another key map", () =>
   inScene("the leader", async ({ cluster, number, shard }) => {
     const { machine } = cluster.node(number).replicaOf(shard).log;
