@@ -46,6 +46,7 @@ import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
 import { coversReads, type FreshSnapshot } from "./snapshots/fresh-snapshot.ts";
 import { SnapshotLease } from "./snapshots/lease-renewal.ts";
+import { LocalStart } from "./snapshots/local-start.ts";
 import {
   FixedSnapshot,
   NewestReader,
@@ -185,7 +186,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #current: CurrentSnapshot | undefined = undefined;
   /** From the responses to its first reads. */
   #fresh: FreshSnapshot[] | undefined = undefined;
-  #takingLocally: Promise<unknown> | undefined = undefined;
+  #localStart: LocalStart | undefined = undefined;
   #openRequests = 0;
   #tables: TableReads | undefined = undefined;
   #rowRequests: RowRequests | undefined = undefined;
@@ -549,30 +550,36 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /**
    * TX-67: takes the snapshot before the first read, so that a replica in this process can serve that too.
-   * Only a strict reader has to wait for it, since a read index spares it the validation (TX-71).
+   *
+   * @returns a promise if the read has to wait for it
    */
   takeLocalSnapshot(read: RowsRead): Promise<unknown> | undefined {
-    if (this.#takingLocally !== undefined) return this.#takingLocally;
     const { shards } = this.host;
+    if (shards.readLocally === undefined) return undefined;
+    const shard = shards.placement.shardOf(read.key);
+    if (this.#localStart !== undefined) return this.#localStart.join(shard);
     const isFirst = this.snapshot === undefined && this.reads.requests === 0;
-    if (!isFirst || !(this.#reader instanceof FixedSnapshot) || shards.readLocally === undefined)
-      return undefined;
+    if (!isFirst || !(this.#reader instanceof FixedSnapshot)) return undefined;
     if (this.#follows !== undefined || this.prefetch !== undefined || !this.#isWithinConfinement(read.key))
       return undefined;
+    if (this.consistency === "snapshot") return this.#adoptLocally(read);
+    if (shards.isLocal?.(shard) !== true || (this.isReadOnly && !this.#mayBeFresh(shard))) return undefined;
+    this.#localStart = new LocalStart(() => {
+      if (this.reads.requests > 0) return undefined;
+      if (!this.isReadOnly) return this.#adoptLocally(read);
+      // The read index spares a reader its validation (TX-71).
+      return this.atOwner(read.key, (part) => this.fetch(part, { keys: [], ranges: [] }));
+    });
+    return this.#localStart.join(shard);
+  }
+
+  #adoptLocally(read: RowsRead): undefined {
+    const { shards } = this.host;
     const keys = this.followKeys();
-    const part = partOf(keys, (keys ?? shards.placement).shardOf(read.key), undefined);
-    if (this.isReadOnly && this.consistency === "strict") {
-      if (shards.isLocal?.(part.shard) !== true || !this.#mayBeFresh(part.shard)) return undefined;
-      const taking = this.atOwner(read.key, (owner) => this.fetch(owner, { keys: [], ranges: [] }));
-      this.#takingLocally = taking.finally(() => {
-        this.#takingLocally = undefined;
-      });
-      return this.#takingLocally;
-    }
+    const { epoch, shard } = partOf(keys, (keys ?? shards.placement).shardOf(read.key), undefined);
     const { kind, timestamp } = this.readTime();
-    const local = shards.readLocally(part.shard, kind === "exact" ? timestamp : undefined, read, part.epoch);
-    if (local !== undefined) this.adoptSnapshot(part.shard, local.at, [read]);
-    return undefined;
+    const local = shards.readLocally!(shard, kind === "exact" ? timestamp : undefined, read, epoch);
+    if (local !== undefined) this.adoptSnapshot(shard, local.at, [read]);
   }
 
   /** Whether a read of the shard at this moment may spare the transaction its validation (TX-71). */

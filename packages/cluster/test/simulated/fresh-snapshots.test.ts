@@ -172,6 +172,23 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
     ));
 });
 
+const BOTH = [ODD, EVEN];
+const getBoth = (tx) => Promise.all(BOTH.map((key) => get(tx, key)));
+
+test.each([
+  ["a reader", getBoth, READ_ONLY],
+  ["a reader of a row and a value", (tx) => Promise.all([get(tx, ODD), tx.read(EVEN)]), READ_ONLY],
+  ["a writer", (tx) => getBoth(tx).then(() => set(ODD, 2)(tx)), {}],
+  ["an updater", (tx) => Promise.all(BOTH.map((key) => tx.table(key, Item).update(1, { value: 2 }))), {}],
+])("%s that begins in two shards at once runs once, although the local one is behind", (_, body, options) =>
+  inScene("the leader", async ({ commit, own }) => {
+    await commit(set(EVEN, 1));
+    const counted = vi.fn(body);
+    await own.transact(counted, options);
+    expect(counted).toHaveBeenCalledTimes(1);
+  }),
+);
+
 test("a reader turns to the leader if its own replica lags", () =>
   inScene("a follower", async ({ cluster, commit, number, own, shard }) => {
     const { runtime } = cluster;
