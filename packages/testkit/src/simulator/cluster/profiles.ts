@@ -524,6 +524,22 @@ const TABLE = {
     retention: { snapshotMs: [20, 150], outcomeMs: [300_000, 300_000], everyMs: 20 },
     tickMs: 40,
   },
+  "row-readers": {
+    ...ROWS,
+    about: "serializable rows, strict readers of one shard without tokens, and delayed decisions (TX-71)",
+    shardsMin: 3,
+    // A lost decision leaves a committed transaction prepared for a while.
+    loss: [0.03, 0.15],
+    faults: { network: 2, clog: 3, pause: 2, partition: 1, target: 1 },
+    processes: [3, 5],
+    keys: [3, 6],
+    shapes: [
+      [3, "pair"],
+      [4, "glance"],
+      [3, "look"],
+    ],
+    manner: { ...PLAIN, slow: 0.3, pauseMs: 5, snapshot: 0, token: 0, twice: 0 },
+  },
   "row-updates": {
     ...ROWS,
     about: "read committed, read-modify-write transactions on rows, and no update is lost (TX-25, TX-39)",
