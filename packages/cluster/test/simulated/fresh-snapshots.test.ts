@@ -1,6 +1,6 @@
 /** TX-71: a strict reader of one shard runs once beside writers, and still misses no earlier commit. */
-import { ClusterSession } from "@khonsu/cluster";
-import { rowType } from "@khonsu/core";
+import { ClusterSession, type ClusterTransaction, type ShardAccess } from "@khonsu/cluster";
+import { type CommitTimestamp, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
 import {
@@ -13,32 +13,50 @@ import {
   outsideSession,
   scanKeys,
 } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { TestCluster, TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { preparedKeysAt } from "../../src/shard/read.ts";
 import { commitOnlyAtHome } from "./commit-at-home.ts";
 
 const Item = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });
 const READ_ONLY = { readOnly: true };
 
-const get = async (tx, key, id = 1) => (await tx.table(key, Item).get(id))?.value;
-const set = (key, value) => (tx) => tx.table(key, Item).upsert({ id: 1, value });
+type Tx = ClusterTransaction;
+
+interface Scene {
+  readonly cluster: TestCluster;
+  readonly commit: (body: (tx: Tx) => unknown) => Promise<unknown>;
+  readonly neighbour: string;
+  /** The reader's node, its session, and the kinds of the requests that this has sent. */
+  readonly number: number;
+  readonly own: ClusterSession;
+  readonly sent: string[];
+  readonly shard: number;
+}
+
+const get = async (tx: Tx, key: string, id = 1) => (await tx.table(key, Item).get(id))?.value;
+const set = (key: string, value: number) => (tx: Tx) => tx.table(key, Item).upsert({ id: 1, value });
 
 /** The table `ODD` and its neighbour are in one shard, and `EVEN` in the other. All values are 0. */
-function inScene(where, run, options = {}) {
+function inScene(
+  where: string,
+  run: (scene: Scene) => Promise<void>,
+  options: Partial<TestClusterOptions> = {},
+) {
   return inCluster({ delimiter: "/", ...options }, async (cluster) => {
     const { placement, runtime } = cluster;
     const shard = placement.shardOf(ODD);
-    const neighbour = [..."cdefgh"].find((key) => placement.shardOf(key) === shard);
+    const neighbour = [..."cdefgh"].find((key) => placement.shardOf(key) === shard)!;
     const writer = cluster.node(1).session();
-    const commit = (body) => writer.transact(body);
+    const commit: Scene["commit"] = (body) => writer.transact(body);
     for (const key of [ODD, EVEN, neighbour]) {
       await runtime.settle(commit((tx) => tx.defineTable(key, Item)));
       await runtime.settle(commit(set(key, 0)));
     }
-    const leads = (number) => cluster.node(number).replicaOf(shard).consensus.status().isLeader;
-    const number = [1, 2, 3].find((each) => leads(each) === (where === "the leader"));
+    const leads = (number: number) => cluster.node(number).replicaOf(shard)!.consensus.status().isLeader;
+    const number = [1, 2, 3].find((each) => leads(each) === (where === "the leader"))!;
     const { clock, coordinators: coordinator, router } = cluster.node(number);
-    const sent = [];
-    const ask = (to, request) => {
+    const sent: string[] = [];
+    const ask: ShardAccess["ask"] = (to, request) => {
       sent.push(request.kind);
       return router.ask(to, request);
     };
@@ -56,9 +74,9 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
   test("sees the earlier commits, and runs once although its rows change", () =>
     inScene(where, async ({ commit, neighbour, own, sent }) => {
       await commit(set(neighbour, 1));
-      const seen = [];
+      const seen: unknown[] = [];
       await own.transact(async (tx) => {
-        seen.push((await tx.table(ODD, Item).page()).rows[0].value);
+        seen.push((await tx.table(ODD, Item).page()).rows[0]!.value);
         await commit((rival) => [ODD, neighbour].forEach((key) => void set(key, 2)(rival)));
         seen.push(await get(tx, neighbour));
       }, READ_ONLY);
@@ -71,7 +89,7 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
     inScene(where, async ({ commit, own }) => {
       await own.catchUp();
       for (let value = 1; value <= 3; value++) await commit(set(EVEN, value));
-      const read = async (tx) => [await get(tx, ODD), await get(tx, EVEN)];
+      const read = async (tx: Tx) => [await get(tx, ODD), await get(tx, EVEN)];
       expect(await own.transact(read, READ_ONLY)).toEqual([0, 3]);
     }));
 
@@ -89,12 +107,12 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
     }));
 
   test.each([
-    ["a row", (tx) => get(tx, ODD), 1],
-    ["a value", (tx) => tx.read(ODD).then(numberIn), 1],
+    ["a row", (tx: Tx) => get(tx, ODD), 1],
+    ["a value", (tx: Tx) => tx.read(ODD).then(numberIn), 1],
   ])("sees %s of a commit that its shard has only prepared", (_, read, expected) =>
     inScene(where, async ({ cluster, neighbour, own }) => {
       await commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void set(key, 1)(tx)));
-      const body = (tx) => get(tx, neighbour).then(() => read(tx));
+      const body = (tx: Tx) => get(tx, neighbour).then(() => read(tx));
       expect(await own.transact(body, READ_ONLY)).toBe(expected);
     }),
   );
@@ -103,17 +121,17 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
     inScene(where, async ({ cluster, neighbour, own, shard }) => {
       const prefix = [..."ijklmnopqrstuvwxyz"]
         .map((name) => `${name}/`)
-        .find((each) => cluster.placement.shardOf(each) === shard);
+        .find((each) => cluster.placement.shardOf(each) === shard)!;
       const added = `${prefix}1`;
       await commitOnlyAtHome(cluster, (tx) => [EVEN, added].forEach((key) => void tx.write(key, batch(1))));
-      const body = (tx) => get(tx, neighbour).then(() => scanKeys(tx, { prefix }));
+      const body = (tx: Tx) => get(tx, neighbour).then(() => scanKeys(tx, { prefix }));
       expect(await own.transact(body, READ_ONLY)).toEqual([added]);
     }));
 
   test("is not held up by a prepared write of another table", () =>
     inScene(where, async ({ cluster, neighbour, own, sent }) => {
       await commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void set(key, 1)(tx)));
-      const body = async (tx) => [await get(tx, neighbour), await get(tx, neighbour, 2)];
+      const body = async (tx: Tx) => [await get(tx, neighbour), await get(tx, neighbour, 2)];
       expect(await own.transact(body, READ_ONLY)).toEqual([0, undefined]);
       expect(sent).not.toContain("validate");
     }));
@@ -131,7 +149,7 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
 
   test("runs again after `retry`, once a row has changed", () =>
     inScene(where, async ({ cluster, commit, neighbour, own }) => {
-      const body = async (tx) => (await get(tx, neighbour)) + (await get(tx, ODD)) || tx.retry();
+      const body = async (tx: Tx) => (await get(tx, neighbour)) || (await get(tx, ODD)) || tx.retry();
       const waiting = own.transact(body, READ_ONLY);
       await cluster.runtime.sleep(100);
       await commit(set(ODD, 1));
@@ -142,7 +160,7 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
     inScene(where, async ({ cluster, number, own }) => {
       cluster.isolate(number);
       const controller = new AbortController();
-      const body = (tx) => Promise.all([get(tx, ODD), get(tx, ODD, 2)]);
+      const body = (tx: Tx) => Promise.all([get(tx, ODD), get(tx, ODD, 2)]);
       const reading = own.transact(body, { ...READ_ONLY, signal: controller.signal });
       await cluster.runtime.sleep(10);
       controller.abort();
@@ -173,12 +191,12 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
 });
 
 const BOTH = [ODD, EVEN];
-const getBoth = (tx) => Promise.all(BOTH.map((key) => get(tx, key)));
+const getBoth = (tx: Tx) => Promise.all(BOTH.map((key) => get(tx, key)));
 
-test.each([
+test.each<[string, (tx: Tx) => Promise<unknown>, { readOnly?: boolean }]>([
   ["a reader", getBoth, READ_ONLY],
-  ["a reader of a row and a value", (tx) => Promise.all([get(tx, ODD), tx.read(EVEN)]), READ_ONLY],
-  ["a writer", (tx) => getBoth(tx).then(() => set(ODD, 2)(tx)), {}],
+  ["a reader of a row and a value", (tx: Tx) => Promise.all([get(tx, ODD), tx.read(EVEN)]), READ_ONLY],
+  ["a writer", (tx: Tx) => getBoth(tx).then(() => set(ODD, 2)(tx)), {}],
   ["an updater", (tx) => Promise.all(BOTH.map((key) => tx.table(key, Item).update(1, { value: 2 }))), {}],
 ])("%s that begins in two shards at once runs once, although the local one is behind", (_, body, options) =>
   inScene("the leader", async ({ commit, own }) => {
@@ -192,7 +210,7 @@ test.each([
 test("a reader turns to the leader if its own replica lags", () =>
   inScene("a follower", async ({ cluster, commit, number, own, shard }) => {
     const { runtime } = cluster;
-    const { consensus } = cluster.node(number).replicaOf(shard);
+    const { consensus } = cluster.node(number).replicaOf(shard)!;
     vi.spyOn(consensus, "readBarrier").mockReturnValue(new Promise(() => {}));
     await commit(set(ODD, 1));
     const begunAt = runtime.now();
@@ -204,21 +222,23 @@ test("a shard gives a fresh snapshot only once it has the keys that the reader e
   inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const { router } = cluster.node(1);
-    const [time, request] = [
-      { kind: "at-least", timestamp: 0 },
-      { keys: [], ranges: [] },
-    ];
-    const read = { kind: "read", time, isFresh: true, namesPrepared: true, request, epoch: 1 };
-    const asking = router.ask(0, read);
+    const asking = router.ask(0, {
+      kind: "read",
+      time: { kind: "at-least", timestamp: 0 as CommitTimestamp },
+      isFresh: true,
+      namesPrepared: true,
+      request: { keys: [], ranges: [] },
+      epoch: 1,
+    });
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });
     expect(await runtime.settle(asking)).toMatchObject({ prepared: { keys: [] } });
   }));
 
 test("a shard names no keys below its clock, or for another key map", () =>
   inScene("the leader", async ({ cluster, number, shard }) => {
-    const { machine } = cluster.node(number).replicaOf(shard).log;
+    const { machine } = cluster.node(number).replicaOf(shard)!.log;
     expect(preparedKeysAt(machine, machine.clock, undefined)).toEqual([]);
-    expect(preparedKeysAt(machine, machine.clock - 1, undefined)).toBeUndefined();
+    expect(preparedKeysAt(machine, (machine.clock - 1) as CommitTimestamp, undefined)).toBeUndefined();
     expect(preparedKeysAt(machine, machine.clock, 1)).toBeUndefined();
   }));
 
@@ -226,13 +246,13 @@ test("a reader with an old key map sees what the new shard has committed", () =>
   inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const keys = [..."acdefghijklmnop"].filter((key) => cluster.placement.shardOf(key) === 1);
-    const setAll = (value) =>
+    const setAll = (value: number) =>
       cluster
         .node(1)
         .session()
         .transact((tx) => keys.forEach((key) => void set(key, value)(tx)));
     const own = outsideSession(cluster);
-    const readAll = async (tx) => {
+    const readAll = async (tx: Tx) => {
       const values = [];
       for (const key of keys) values.push(await get(tx, key));
       return values;
