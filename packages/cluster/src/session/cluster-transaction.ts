@@ -656,8 +656,8 @@ export class ClusterTransaction
 
   /**
    * Checks early whether the commit is bound to fail, since something that was read has changed. Only
-   * serializable transactions support this. A slow transaction's retry may pass despite a change as long as
-   * it has written nothing, because it could then commit at its snapshot (TX-21).
+   * serializable transactions support this. A transaction that has written nothing may pass despite a change,
+   * if it can commit at its snapshot: a reader of one shard (TX-71), or a retry (TX-21).
    *
    * @example
    * ```ts
