@@ -23,6 +23,7 @@ import { conformColumn } from "../table/conform.ts";
 import { bytesOfCell, type Cell, type CellRow, type Cells, cellOfText, textOfCell } from "./cells/cell.ts";
 import { cellTypeOf } from "./cells/cell-types.ts";
 import { cellOfDecimal, decimalOfCell } from "./cells/decimal-text.ts";
+import { type Direct, directNested, isNumber } from "./direct-nested.ts";
 import { COMPILED_FROM_ROWS, Projection } from "./projection.ts";
 import type { Column } from "./rows/column.ts";
 import type { RowStore } from "./rows/row-store.ts";
@@ -349,12 +350,6 @@ interface CellConverter {
   read(column: Column, slot: number): unknown;
 }
 
-/** Both functions return undefined for a value that needs the codec. Cells are not null. */
-interface Direct {
-  readonly toCell: (value: unknown) => Cell | undefined;
-  readonly toValue: (cell: Cell) => unknown;
-}
-
 /**
  * Common types have a direct conversion. All others, and every invalid value, go through the column's codec,
  * which defines the result and the error.
@@ -423,12 +418,6 @@ function withShortDecimals(general: CellConverter, { precision, scale }: Decimal
   };
 }
 
-function isNumber(type: DataType): boolean {
-  return DataType.isInt(type)
-    ? type.bitWidth < 64
-    : DataType.isFloat(type) && type.precision !== Precision.HALF;
-}
-
 const NONE: Direct = { toCell: () => undefined, toValue: () => undefined };
 const TEXT: Direct = {
   toCell: (value) => (typeof value === "string" ? cellOfText(value) : undefined),
@@ -458,7 +447,7 @@ function directOf(type: DataType, isConverted: boolean): Direct {
   if (DataType.isBinary(type)) return { ...NONE, toValue: (cell) => bytesOfCell(cell as string) };
   if (DataType.isDecimal(type) && isConverted)
     return { ...NONE, toValue: (cell) => new Uint32Array(bytesOfCell(cell as string).buffer) };
-  return NONE;
+  return directNested(type, (child) => directOf(child, false)) ?? NONE;
 }
 
 function integers(bitWidth: number, isSigned: boolean): Direct {
