@@ -23,6 +23,7 @@ const BYTES_MIN = 1024;
 /** A larger buffer is not kept for the next use. */
 const KEPT_BYTES_MAX = 1 << 20;
 const VARINT_BYTES_MAX = 5;
+const RESERVED_ITEMS_MAX = 64;
 
 export class ByteWriter {
   bytes: Uint8Array = new Uint8Array(BYTES_MIN);
@@ -213,8 +214,10 @@ export class ByteReader {
   }
 
   #list(): Cell[] {
-    const cells = new Array<Cell>(this.count());
-    for (let i = 0; i < cells.length; i++) cells[i] = this.cell() as Cell;
+    const count = this.count();
+    // Each of many nested lists may claim all the remaining bytes, so a long one grows as it is read.
+    const cells = new Array<Cell>(Math.min(count, RESERVED_ITEMS_MAX));
+    for (let i = 0; i < count; i++) cells[i] = this.cell() as Cell;
     return cells;
   }
 
