@@ -14,7 +14,7 @@ export function upsertOf<R extends { id: number }>(type: { toBatch(rows: R[]): R
 export const deletionOf = (key: KeyValue) => new PendingRow(key, undefined, -1, "fail");
 
 /** The bytes that a client sends for these rows. */
-export function encodeList(batch: RecordBatch, mayShorten = false): Uint8Array {
+export function encodeList(batch: RecordBatch, mayShorten = false, mayNest = false): Uint8Array {
   const rows = Array.from({ length: batch.numRows }, (_, row) => cellsOfRow(batch.schema, batch, row));
-  return RowList.encode(batch.schema, rows, mayShorten) ?? encodeBatches([batch]);
+  return RowList.encode(batch.schema, rows, mayShorten, mayNest) ?? encodeBatches([batch]);
 }

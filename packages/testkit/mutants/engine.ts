@@ -90,9 +90,9 @@ const mutants: readonly Mutant[] = [
     name: "tx-52-rounded-float",
     trial: inCore("test/row-list.test.ts"),
     description: "A change record may have a float that its column would round.",
-    file: source("values/row-list.ts"),
-    search: "cell !== null && !isExact(cell, type.type)",
-    replace: "cell === undefined && !isExact(cell, type.type)",
+    file: source("values/record-cells.ts"),
+    search: "? isExact(cell, type.type)",
+    replace: "? isExact(0, type.type)",
   },
   {
     name: "rw-1-row-read-not-recorded",

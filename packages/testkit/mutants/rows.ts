@@ -201,7 +201,7 @@ const mutants: readonly Mutant[] = [
     trial: RECORDS,
     description: "A shard that has nodes of earlier releases applies a change record.",
     file: shard("legacy/without-records.ts"),
-    search: "version >= PARTIAL_RECORDS_VERSION",
+    search: "version >= NESTED_RECORDS_VERSION",
     replace: "version >= 0",
   },
   {

@@ -628,8 +628,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** The read with the shortest format of rows that its shard knows. */
   withFormat(read: RowsRead, shard = this.host.shards.placement.shardOf(read.key)): RowsRead {
-    const { records, shortSchema } = reportedFeatures(this.host.shards, shard);
-    return { ...read, takesRecords: records || undefined, takesShortSchema: shortSchema || undefined };
+    const { nestedRecords, records, shortSchema } = reportedFeatures(this.host.shards, shard);
+    return {
+      ...read,
+      takesRecords: records || undefined,
+      takesShortSchema: shortSchema || undefined,
+      takesNestedRecords: nestedRecords || undefined,
+    };
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {

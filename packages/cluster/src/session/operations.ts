@@ -118,7 +118,7 @@ export function toPartialOperation(
       keys.push(row.key);
     }
   }
-  const put = RowList.encodePartial(schema, puts);
+  const put = RowList.encodePartial(schema, puts, features.nestedRecords);
   if (put === undefined) return undefined;
   rememberList(put, RowList.ofEncoded(put, puts, { keyColumn, keys }));
   const common = { onConflict: "fail", baseline: "snapshot", isReadBack, isPartial: true } as const;
@@ -131,7 +131,7 @@ export function toPartialOperation(
 function encodeGroup(step: ClientRows, changes: readonly PendingRow[], features: ShardFeatures): Uint8Array {
   const projected = step.project(changes);
   const record = features.records
-    ? RowList.encode(projected.schema, projected.rows, features.shortSchema)
+    ? RowList.encode(projected.schema, projected.rows, features.shortSchema, features.nestedRecords)
     : undefined;
   return record ?? encode(batchOfProjected(projected));
 }

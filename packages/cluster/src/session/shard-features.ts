@@ -7,6 +7,7 @@ import {
   LATEST_VERSION,
   LOCK_READS_VERSION,
   MIXED_ROWS_VERSION,
+  NESTED_RECORDS_VERSION,
   OMITTED_VALUES_VERSION,
   OWN_KEY_VERSION,
   PARTIAL_RECORDS_VERSION,
@@ -33,6 +34,7 @@ export interface ShardFeatures {
   readonly partialRecords: boolean;
   readonly watchedPartitions: boolean;
   readonly preparedKeys: boolean;
+  readonly nestedRecords: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -50,6 +52,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   partialRecords: version >= PARTIAL_RECORDS_VERSION,
   watchedPartitions: version >= WATCHED_PARTITIONS_VERSION,
   preparedKeys: version >= PREPARED_KEYS_VERSION,
+  nestedRecords: version >= NESTED_RECORDS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

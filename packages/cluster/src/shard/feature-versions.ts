@@ -93,5 +93,8 @@ export const DEFAULTS_VERSION = SET_NULL_VERSION;
 /** A node that knows this version names the keys of prepared transactions if a read asks for them (TX-71). */
 export const PREPARED_KEYS_VERSION = SET_NULL_VERSION;
 
+/** The feature version from which a change record may have dictionaries, lists and structs (TX-52). */
+export const NESTED_RECORDS_VERSION = SET_NULL_VERSION;
+
 /** The highest feature version that this code knows. @internal */
 export const LATEST_VERSION = SET_NULL_VERSION;

@@ -341,7 +341,8 @@ function findIn(shard: ShardStateMachine, read: RowsRead, at: CommitTimestamp): 
     return { key, version, since: visible.timestamp, ...layout, ...changes };
   }
   const cells = read.takesRecords === true ? findCells(visible.value, read) : undefined;
-  const record = cells && RowList.encode(cells.schema, cells.rows, read.takesShortSchema);
+  const record =
+    cells && RowList.encode(cells.schema, cells.rows, read.takesShortSchema, read.takesNestedRecords);
   const { definition, keyColumn: own } = visible.value;
   if (query !== undefined && rows.length === 0) {
     const result = record && { found: record, definition, keyColumn: own, count: cells!.rows.length };

@@ -12,6 +12,7 @@ import {
   GUARDS_VERSION,
   MERGE_VERSION,
   MIXED_ROWS_VERSION,
+  NESTED_RECORDS_VERSION,
   NULLABILITY_VERSION,
   OWN_KEY_VERSION,
   PARTIAL_RECORDS_VERSION,
@@ -53,6 +54,8 @@ export interface RowsRead {
   readonly takesRecords?: boolean | undefined;
   /** From `SHORT_SCHEMA_VERSION` on: whether that may have a short schema. */
   readonly takesShortSchema?: boolean | undefined;
+  /** From `NESTED_RECORDS_VERSION` on: whether it may be a nested record. */
+  readonly takesNestedRecords?: boolean | undefined;
 }
 
 /** Rows to add to the value of the key. */
@@ -168,6 +171,7 @@ export function requiredVersion(transaction: ShardTransaction): number {
   const { applyMs, guards, writes } = transaction;
   if (transaction.takesDefaults === true) return DEFAULTS_VERSION;
   if (writes.some(definesSetNull)) return SET_NULL_VERSION;
+  if (writes.some((write) => hasRows(write, RowList.isNested))) return NESTED_RECORDS_VERSION;
   if ((guards ?? applyMs) !== undefined) return GUARDS_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isPartial))) return PARTIAL_RECORDS_VERSION;
   if (writes.some(hasMixedRows)) return MIXED_ROWS_VERSION;
@@ -179,10 +183,9 @@ export function requiredVersion(transaction: ShardTransaction): number {
 
 /** Whether it is a row-level write with rows that pass the test. */
 export function hasRows({ operation }: Write, test: (bytes: Uint8Array) => boolean): boolean {
-  return (
-    operation.kind === "rows" &&
-    operation.steps.some(({ deleted, put }) => (put && test(put)) || (deleted && test(deleted)))
-  );
+  if (operation.kind !== "rows") return false;
+  if (operation.columns !== undefined && test(operation.columns)) return true;
+  return operation.steps.some(({ deleted, put }) => (put && test(put)) || (deleted && test(deleted)));
 }
 
 function definesSetNull({ definition, operation }: Write): boolean {

@@ -1,20 +1,18 @@
 /**
- * The rows that a transaction of a cluster reads or puts, or the keys that it deletes. A few rows with flat
- * columns are a change record, which a table applies without building a batch. Any others are a result of
+ * The rows that a transaction of a cluster reads or puts, or the keys that it deletes. A few rows are
+ * a change record, which a table applies without building a batch. Any others are a result of
  * `encodeBatches`. The rows of a partial record lack the cells that stay as they are.
  * docs/internals/spec/change-record.md has the format.
  */
-import { Data, type DataType, type RecordBatch, type Schema } from "apache-arrow";
-import { batchOfColumns } from "../arrow/batch-of-columns.ts";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { type Cell, type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
+import { type CellRow, type Cells, sizeOfCell } from "../engine/cells/cell.ts";
 import { ByteReader, ByteWriter } from "../engine/cells/cell-codec.ts";
-import { cellsOfRow, cellTypeOf } from "../engine/cells/cell-types.ts";
-import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
+import { cellsOfRow } from "../engine/cells/cell-types.ts";
 import { decodeChanges, encodeChanges } from "../engine/change-record.ts";
 import { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { KhonsuError } from "../errors.ts";
@@ -23,6 +21,7 @@ import { beginsWith } from "../ipc/flat-stream.ts";
 import { decodeBatches, decodeSchema } from "../ipc/ipc.ts";
 import { pooledCopy } from "../ipc/pooled-bytes.ts";
 import { keyColumnIndex, positionsOf } from "../table/key-column.ts";
+import { flatRules, nestedRules, nestedSchemaOf, type RowRules } from "./record-rules.ts";
 import { expandSchema, shortenSchema } from "./short-schema.ts";
 import { fromChunks, toBatch } from "./stored-value.ts";
 
@@ -32,22 +31,27 @@ const MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x43);
 const SHORT_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x53);
 /** "KREP": the rows may lack cells. The schema has either form. */
 const PARTIAL_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x50);
+/** "KREN": a nested record, whose columns need not be flat and narrow. The schema is an Arrow message. */
+const NESTED_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x4e);
+/** "KREQ": a nested record that is partial. */
+const NESTED_PARTIAL_MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x51);
 /** An Arrow message begins with this byte, and a short schema never does. */
 const MESSAGE_START = 0xff;
 
 interface RecordLimits {
   readonly bytes: number;
+  readonly rowsMin: number;
   readonly rows: number;
 }
 
 /** Larger rows are faster as Arrow buffers. */
-const WHOLE_LIMITS: RecordLimits = { bytes: 2 ** 16, rows: 256 };
+const WHOLE_LIMITS: RecordLimits = { bytes: 2 ** 16, rowsMin: 1, rows: 256 };
+/** A stream of such columns is slow even without rows, as in the response to a read of an absent key. */
+const NESTED_LIMITS: RecordLimits = { ...WHOLE_LIMITS, rowsMin: 0 };
 /** A shard applies a larger change in slices, which it takes from a batch. */
-const PARTIAL_LIMITS: RecordLimits = { bytes: 2 ** 17 - 1, rows: 4096 };
+const PARTIAL_LIMITS: RecordLimits = { bytes: 2 ** 17 - 1, rowsMin: 1, rows: 4096 };
 /** A decoded row takes memory for each column, although it may lack nearly all cells. */
 const CELLS_MAX = 2 ** 18;
-/** A null takes two bytes in a record, and the width of its column in a table. */
-const COLUMN_WIDTH_MAX = 256;
 const KNOWN_COLUMNS_MAX = 64;
 
 /** The columns of a record. */
@@ -55,7 +59,7 @@ interface Columns {
   /** The bytes before the changes. */
   readonly header: Uint8Array;
   readonly schema: Schema;
-  readonly types: readonly CellType[];
+  readonly rules: RowRules;
   /** By the name of the key. */
   readonly layouts: Map<string, IndexLayout>;
   readonly fit: (table: Schema) => boolean;
@@ -87,14 +91,25 @@ export class RowList {
   }
 
   /** The rows as a change record; undefined if they do not suit one. */
-  static encode(schema: Schema, rows: readonly CellRow[], mayShorten = false): Uint8Array | undefined {
+  static encode(
+    schema: Schema,
+    rows: readonly CellRow[],
+    mayShorten = false,
+    mayNest = false,
+  ): Uint8Array | undefined {
+    const rules = flatRules(schema);
+    if (rules === undefined) return mayNest ? encodeNested(NESTED_MARK, schema, rows) : undefined;
     const short = mayShorten ? shortSchemaOf(schema) : undefined;
-    return encodeRecord(short === undefined ? MARK : SHORT_MARK, schema, short, rows, WHOLE_LIMITS);
+    const mark = short === undefined ? MARK : SHORT_MARK;
+    return encodeRecord(mark, short ?? flatSchemaOf(schema)!.message, schema, rules, rows);
   }
 
   /** Like `encode`, for rows that have the cells of their keys, and may lack any others. */
-  static encodePartial(schema: Schema, rows: readonly Cells[]): Uint8Array | undefined {
-    return encodeRecord(PARTIAL_MARK, schema, shortSchemaOf(schema), rows, PARTIAL_LIMITS);
+  static encodePartial(schema: Schema, rows: readonly Cells[], mayNest = false): Uint8Array | undefined {
+    const rules = flatRules(schema);
+    if (rules === undefined) return mayNest ? encodeNested(NESTED_PARTIAL_MARK, schema, rows) : undefined;
+    const encoded = shortSchemaOf(schema) ?? flatSchemaOf(schema)!.message;
+    return encodeRecord(PARTIAL_MARK, encoded, schema, rules, rows);
   }
 
   /**
@@ -109,16 +124,20 @@ export class RowList {
   }
 
   static isRecord(bytes: Uint8Array): boolean {
-    return RowList.isPartial(bytes) || beginsWith(bytes, SHORT_MARK) || beginsWith(bytes, MARK);
+    return RowList.hasShortSchema(bytes) || beginsWith(bytes, MARK) || RowList.isNested(bytes);
   }
 
   static isPartial(bytes: Uint8Array): boolean {
-    return beginsWith(bytes, PARTIAL_MARK);
+    return beginsWith(bytes, PARTIAL_MARK) || beginsWith(bytes, NESTED_PARTIAL_MARK);
+  }
+
+  static isNested(bytes: Uint8Array): boolean {
+    return beginsWith(bytes, NESTED_MARK) || beginsWith(bytes, NESTED_PARTIAL_MARK);
   }
 
   /** Whether the bytes are a record whose schema may have its short form. */
   static hasShortSchema(bytes: Uint8Array): boolean {
-    return RowList.isPartial(bytes) || beginsWith(bytes, SHORT_MARK);
+    return beginsWith(bytes, PARTIAL_MARK) || beginsWith(bytes, SHORT_MARK);
   }
 
   /** The number of rows that a record claims to have, without decoding them. 0 if it is corrupt. */
@@ -175,9 +194,7 @@ export class RowList {
       for (const batch of batches) checkRows(batch);
       this.#batch = toBatch(fromChunks(batches));
     } else {
-      const { schema, types } = record.columns;
-      const columns = types.map((type, i) => type.build(record.rows.map((cells) => cells[i]!)));
-      this.#batch = batchOfColumns(schema, columns);
+      this.#batch = record.columns.rules.toBatch(record.rows as readonly CellRow[]);
     }
     return this.#batch;
   }
@@ -206,18 +223,19 @@ export class RowList {
   #decoded() {
     if (this.#record !== undefined || !RowList.isRecord(this.#bytes)) return this.#record;
     try {
-      const { isPartial } = this;
-      const limits = isPartial ? PARTIAL_LIMITS : WHOLE_LIMITS;
+      const limits = limitsOf(this.#bytes);
       if (this.#bytes.length > limits.bytes) throw new RangeError("it is too long");
       const reader = new ByteReader(this.#bytes, MARK.length);
       const columns = columnsAt(reader);
       const count = RowList.rowCountOf(this.#bytes);
-      if (!hasRoom(limits, count, columns.types.length)) throw new RangeError(`it has ${count} rows`);
-      const rows = decodeChanges(reader, columns.types.length).map(({ rowId, cells }) => {
-        if (rowId < 0 && cells !== undefined && fits(cells, columns.types, columns.schema, isPartial))
-          return cells;
-        throw new RangeError("a change is not a row with a fitting value for each column");
+      const width = columns.schema.fields.length;
+      if (!hasRoom(limits, count, width)) throw new RangeError(`it has ${count} rows`);
+      const rows = decodeChanges(reader, width).map(({ rowId, cells }) => {
+        if (rowId < 0 && cells !== undefined) return cells;
+        throw new RangeError("a change is not a new row");
       });
+      if (!columns.rules.hold(rows, this.isPartial))
+        throw new RangeError("its cells do not fit their columns");
       if (!reader.isAtEnd) throw new RangeError("bytes follow its end");
       this.#record = { columns, rows };
       return this.#record;
@@ -232,7 +250,12 @@ function notRows(cause: unknown): KhonsuError {
 }
 
 function hasRoom(limits: RecordLimits, rows: number, columns: number): boolean {
-  return rows > 0 && rows <= limits.rows && rows * columns <= CELLS_MAX;
+  return rows >= limits.rowsMin && rows <= limits.rows && rows * columns <= CELLS_MAX;
+}
+
+function limitsOf(bytes: Uint8Array): RecordLimits {
+  if (RowList.isPartial(bytes)) return PARTIAL_LIMITS;
+  return RowList.isNested(bytes) ? NESTED_LIMITS : WHOLE_LIMITS;
 }
 
 function shortSchemaOf(schema: Schema): Uint8Array | undefined {
@@ -240,21 +263,26 @@ function shortSchemaOf(schema: Schema): Uint8Array | undefined {
   return flat && shortened(flat).short;
 }
 
-/** @param short the schema in its short form; undefined for the long one */
+function encodeNested(mark: Uint8Array, schema: Schema, rows: readonly Cells[]): Uint8Array | undefined {
+  const { message, rules } = nestedSchemaOf(schema);
+  return rules && encodeRecord(mark, message!, schema, rules, rows);
+}
+
+/** @param encoded the schema, in the form that the mark allows */
 function encodeRecord(
   mark: Uint8Array,
-  schema: Schema,
-  short: Uint8Array | undefined,
+  encoded: Uint8Array,
+  { fields }: Schema,
+  rules: RowRules,
   rows: readonly Cells[],
-  limits: RecordLimits,
 ): Uint8Array | undefined {
-  const types = recordTypesOf(schema);
-  if (types === undefined || !hasRoom(limits, rows.length, types.length)) return undefined;
+  const limits = limitsOf(mark);
+  if (!hasRoom(limits, rows.length, fields.length)) return undefined;
   if (sizeOfCell(rows as readonly CellRow[]) > limits.bytes) return undefined;
-  if (!rows.every((cells) => fits(cells, types, schema, mark === PARTIAL_MARK))) return undefined;
+  if (!rules.hold(rows, limits === PARTIAL_LIMITS)) return undefined;
   writer.clear();
   for (let i = 0; i < mark.length; i++) writer.byte(mark[i]!);
-  writer.blob(short ?? flatSchemaOf(schema)!.message);
+  writer.blob(encoded);
   encodeChanges(
     writer,
     rows.map((cells) => ({ rowId: -1, key: undefined, cells })),
@@ -277,48 +305,12 @@ function columnsAt(reader: ByteReader): Columns {
 /** @param from the position of the schema */
 function columnsOf(header: Uint8Array, from: number): Columns {
   const bytes = header.subarray(from);
-  const isShort = RowList.isPartial(header) ? bytes[0] !== MESSAGE_START : RowList.hasShortSchema(header);
+  const isShort = beginsWith(header, PARTIAL_MARK)
+    ? bytes[0] !== MESSAGE_START
+    : beginsWith(header, SHORT_MARK);
   const schema = decodeSchema(isShort ? expandSchema(bytes) : bytes);
-  const types = recordTypesOf(schema);
-  if (types === undefined) throw new RangeError("its columns are not flat and narrow");
+  const rules = RowList.isNested(header) ? nestedRules(schema) : flatRules(schema);
+  if (rules === undefined) throw new RangeError("its columns are not flat and narrow");
   const fit = memoize((table: Schema) => doRowsFit(table, schema));
-  return { header: new Uint8Array(header), schema, types, layouts: new Map(), fit };
-}
-
-const recordTypes = new WeakMap<Schema, readonly CellType[] | undefined>();
-
-/** Undefined if the columns suit no record. A key is found by their names, so these must differ. */
-function recordTypesOf(schema: Schema): readonly CellType[] | undefined {
-  if (!recordTypes.has(schema)) {
-    const isNarrow = schema.fields.every(({ type }) => new Data(type, 0, 0, 0).stride <= COLUMN_WIDTH_MAX);
-    const hasNames = new Set(schema.names).size === schema.fields.length;
-    const isSuitable = isNarrow && hasNames && flatSchemaOf(schema) !== undefined;
-    recordTypes.set(schema, isSuitable ? schema.fields.map(({ type }) => cellTypeOf(type)) : undefined);
-  }
-  return recordTypes.get(schema);
-}
-
-/** Whether a table that stores the cells would read the same ones. Its indexes rely on that. */
-function fits(cells: Cells, types: readonly CellType[], { fields }: Schema, isPartial: boolean): boolean {
-  for (let i = 0; i < types.length; i++) {
-    const cell = cells[i];
-    if (cell === undefined) {
-      if (isPartial) continue;
-      return false;
-    }
-    const type = types[i]!;
-    if (cell === null ? !fields[i]!.nullable : !type.accepts(cell)) return false;
-    if (type.storage === "float" ? cell !== null && !isExact(cell, type.type) : Object.is(cell, -0))
-      return false;
-  }
-  return true;
-}
-
-const [float32, float64] = [new Float32Array(1), new Float64Array(1)];
-
-function isExact(cell: Cell, { ArrayType }: DataType): boolean {
-  const probe = ArrayType === Float32Array ? float32 : float64;
-  if (typeof cell === "bigint") writeNaN(probe, 0, cell);
-  else probe[0] = cell as number;
-  return (Number.isNaN(probe[0]) ? readNaN(probe, 0) : probe[0]) === cell;
+  return { header: new Uint8Array(header), schema, rules, layouts: new Map(), fit };
 }

@@ -168,6 +168,7 @@ type RowsReadMessage = {
   readonly changedSince?: number | undefined;
   readonly takesRecords?: boolean | undefined;
   readonly takesShortSchema?: boolean | undefined;
+  readonly takesNestedRecords?: boolean | undefined;
 };
 export type RowsRead = ReturnType<typeof hooks.checkRowsRead>;
 export const RowsRead: wire.Codec<RowsRead> = {
@@ -181,6 +182,7 @@ export const RowsRead: wire.Codec<RowsRead> = {
     if (value.changedSince !== undefined) writer.presentUint(6, value.changedSince);
     if (value.takesRecords) writer.presentUint(7, value.takesRecords ? 1 : 0);
     if (value.takesShortSchema) writer.presentUint(8, value.takesShortSchema ? 1 : 0);
+    if (value.takesNestedRecords) writer.presentUint(9, value.takesNestedRecords ? 1 : 0);
   },
   read(reader) {
     let $key: RowsReadMessage["key"] | undefined;
@@ -191,6 +193,7 @@ export const RowsRead: wire.Codec<RowsRead> = {
     let $changedSince: RowsReadMessage["changedSince"] | undefined;
     let $takesRecords: RowsReadMessage["takesRecords"] | undefined;
     let $takesShortSchema: RowsReadMessage["takesShortSchema"] | undefined;
+    let $takesNestedRecords: RowsReadMessage["takesNestedRecords"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -202,12 +205,13 @@ export const RowsRead: wire.Codec<RowsRead> = {
         case 6: seen = wire.once(reader, seen, 32, "RowsRead.changedSince"); $changedSince = reader.uint(); break;
         case 7: seen = wire.once(reader, seen, 64, "RowsRead.takesRecords"); $takesRecords = (reader.bool()) || undefined; break;
         case 8: seen = wire.once(reader, seen, 128, "RowsRead.takesShortSchema"); $takesShortSchema = (reader.bool()) || undefined; break;
+        case 9: seen = wire.once(reader, seen, 256, "RowsRead.takesNestedRecords"); $takesNestedRecords = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`RowsRead has field ${field}`);
       }
     }
     if ($key === undefined) throw reader.malformed("RowsRead has no key");
     if ($keyColumn === undefined) throw reader.malformed("RowsRead has no keyColumn");
-    const value: wire.Mutable<RowsReadMessage> = { key: $key, keyColumn: $keyColumn, rows: $rows, query: $query, isCountOnly: $isCountOnly, changedSince: $changedSince, takesRecords: $takesRecords, takesShortSchema: $takesShortSchema };
+    const value: wire.Mutable<RowsReadMessage> = { key: $key, keyColumn: $keyColumn, rows: $rows, query: $query, isCountOnly: $isCountOnly, changedSince: $changedSince, takesRecords: $takesRecords, takesShortSchema: $takesShortSchema, takesNestedRecords: $takesNestedRecords };
     return hooks.checkRowsRead(value);
   },
 };

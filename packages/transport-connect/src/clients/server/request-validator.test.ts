@@ -174,10 +174,12 @@ describe("a request to a coordinator", () => {
     ["with a read in the wrong shard", commit([1, part(1, { reads: [{ key: keyOf[0]!, version: at(0) }] })])],
     ["with a range in the wrong shard", commit([1, part(1, { ranges: [range(keyOf[0]!)] })])],
     ["with a key read back and not written", commit([1, part(1, { readBack: ["other"] })])],
-    ...["takesRecords", "takesShortSchema"].map((field): [string, CoordinatorRequest] => [
-      `with ${field}, which older replicas cannot decode`,
-      commit([1, part(1, { rows: [{ key: keyOf[1]!, keyColumn: "id", rows: [1], [field]: true }] })]),
-    ]),
+    ...["takesRecords", "takesShortSchema", "takesNestedRecords"].map(
+      (field): [string, CoordinatorRequest] => [
+        `with ${field}, which older replicas cannot decode`,
+        commit([1, part(1, { rows: [{ key: keyOf[1]!, keyColumn: "id", rows: [1], [field]: true }] })]),
+      ],
+    ),
     ["whose parts have different snapshots", commit([1, part(1)], [2, part(2, { snapshot: at(3) })])],
     [
       "whose parts have different levels",

@@ -139,7 +139,7 @@ export class RequestValidator {
     this.#checkSize(reads.length + writes.length + rowCount(rows) + guarded, ranges.length);
     this.#checkKeys(shard, epoch, [reads, rows, writes, guards], ranges);
     // The transaction enters the log as it is, and these fields would stop a replica of an earlier release.
-    if (rows.some((read) => read.takesRecords || read.takesShortSchema))
+    if (rows.some((read) => read.takesRecords || read.takesShortSchema || read.takesNestedRecords))
       refuse("only a read may choose the format of its response");
     if (readBack.length === 0) return;
     const written = new Set(writes.map(({ key }) => key));
