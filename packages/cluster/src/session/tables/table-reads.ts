@@ -3,7 +3,7 @@
 import type { IsolationLevel, MaybePromise, Partitioning } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import type { CellRow } from "@khonsu/core/internal";
-import { andThen, isRefusal } from "@khonsu/core/internal";
+import { andThen, byteString, isRefusal } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   areInterchangeable,
@@ -113,7 +113,7 @@ export class TableReads {
     if (this.hasSeen(key)) return;
     const hasMetadata = await this.hasVersion(key, TABLES_VERSION, false);
     const response = hasMetadata ? await readNewestRows(this.#state, metadataRead(key)) : undefined;
-    const metadata = response?.found && metadataIn(response, decodeRows(response.found).schema);
+    const metadata = response?.found && metadataIn(response, schemaIn(response.found));
     this.#peeked.set(key, response && { metadata, at: response.at });
     this.#state.host.known.note(key, metadata?.definition);
   }
@@ -130,7 +130,7 @@ export class TableReads {
   /** Whether the response has the metadata that `peek` gave. */
   matchesPeek(response: FoundRows): boolean {
     const { metadata } = this.#peeked.get(response.key)!;
-    const schema = response.found && decodeRows(response.found).schema;
+    const schema = response.found && schemaIn(response.found);
     if (metadata === undefined || schema === undefined) return metadata === schema;
     return (
       metadata.keyColumn === response.keyColumn &&
@@ -157,7 +157,7 @@ export class TableReads {
       ? await this.#state.fetchRows(metadataRead(key))
       : undefined;
     this.#rowCounts.set(key, found?.count ?? 0);
-    if (found?.found !== undefined) return this.note(found, decodeRows(found.found).schema);
+    if (found?.found !== undefined) return this.note(found, schemaIn(found.found));
     const { value, definition } = await this.#state.committed(key, true);
     // Under read committed the table may have been partitioned in between.
     if (definition !== undefined) return this.#metadata.get(key);
@@ -360,6 +360,21 @@ function definitionIn(text: string): TableDefinition {
     definitions.set(text, decodeDefinition(text));
   }
   return definitions.get(text)!;
+}
+
+const SCHEMAS_MAX = 64;
+const CACHED_SCHEMA_BYTES_MAX = 2 ** 16;
+const schemas = new Map<string, Schema>();
+
+/** The same object for the same response to `metadataRead`, since bindings and encoders are cached by it. */
+function schemaIn(columns: Uint8Array): Schema {
+  if (columns.length > CACHED_SCHEMA_BYTES_MAX) return decodeRows(columns).schema;
+  const text = byteString(columns, 0, columns.length);
+  if (!schemas.has(text)) {
+    if (schemas.size === SCHEMAS_MAX) schemas.clear();
+    schemas.set(text, decodeRows(columns).schema);
+  }
+  return schemas.get(text)!;
 }
 
 function metadataIn({ definition, keyColumn }: FoundTable, schema: Schema): TableMetadata {
