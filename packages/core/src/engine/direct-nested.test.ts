@@ -15,7 +15,10 @@ test("nested values of any type have the cells and the values of their codec", (
     const type = randomType(random, 1 + (seed % 3));
     if (!type.children?.length) continue;
     const Row = rowType({ id: new Int32(), value: optional(type) }, { key: "id" });
-    const [binding, codec] = [bindingOf(Row, Row.schema), columnCodec(new Field("value", type, true))];
+    const [binding, codec] = [
+      bindingOf(Row as never, Row.schema),
+      columnCodec(new Field("value", type, true)),
+    ];
     const store = new RowStore({ schema: Row.schema, metadata: new Map() });
     const column = buildSliced(type, randomModels(type, 4, random), random, []);
     for (let row = 0; row < 4; row++) {
@@ -56,13 +59,13 @@ test.each([
   { place: { city: "Lyon", zip: 1 } },
   { place: ["Lyon"] },
 ])("an unfit value is refused: %j", (changes) => {
-  const write = () => bindingOf(Item, Item.schema).cellsOfRow({ ...item, ...changes }, "t");
+  const write = () => bindingOf(Item as never, Item.schema).cellsOfRow({ ...item, ...changes }, "t");
   expect(write).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_BATCH" }));
 });
 
 test("the cell of a vector does not share its bytes with the caller", () => {
   const at = Float32Array.of(1, 2);
-  const cells = bindingOf(Item, Item.schema).cellsOfRow({ ...item, at }, "t");
+  const cells = bindingOf(Item as never, Item.schema).cellsOfRow({ ...item, at }, "t");
   at.fill(0);
   expect(cells[1]).toEqual(new Uint8Array(item.at.buffer));
 });
