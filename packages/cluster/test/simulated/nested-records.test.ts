@@ -1,0 +1,68 @@
+/** Rows with dictionaries, lists and structs travel as records once the shard knows them (TX-52). */
+import { Khonsu, list, optional, rowType, struct, type TransactionContext, vector } from "@khonsu/core";
+import { RowList } from "@khonsu/core/tables";
+import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
+import { afterEach, expect, test, vi } from "vitest";
+import { inCluster, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { NESTED_RECORDS_VERSION } from "../../src/shard/feature-versions.ts";
+import { range } from "../table-log.ts";
+
+const Item = rowType(
+  {
+    id: new Dictionary(new Utf8(), new Int8()),
+    size: new Int32(),
+    tags: list(optional(new Utf8())),
+    place: optional(struct({ zip: new Int32() })),
+    at: vector(1536),
+  },
+  { key: "id", indexes: { bySize: { on: ["size"] } } },
+);
+const items = (tx: TransactionContext) => tx.table("t", Item);
+const itemOf = (n: number) => ({
+  id: `item ${n}`,
+  size: n,
+  tags: ["é", null],
+  place: n % 2 === 0 ? null : { zip: n },
+  at: new Float32Array(1536).fill(n),
+});
+
+type Body = (tx: TransactionContext) => unknown;
+
+const BODIES: readonly Body[] = [
+  (tx) => tx.defineTable("t", Item),
+  ...range(0, 4).map(
+    (n): Body =>
+      (tx) =>
+        items(tx).insert(itemOf(n)),
+  ),
+  (tx) => items(tx).update("item 1", { size: 9 }),
+  (tx) => items(tx).update("item 2", { tags: [], place: { zip: 5 } }),
+  (tx) => items(tx).delete("item 0"),
+  (tx) => items(tx).get("item 0"),
+  (tx) => items(tx).get("item 2"),
+  async (tx) => (await items(tx).by("bySize").page({ limit: 5 })).rows,
+];
+
+async function resultsIn(store: { transact(body: Body): Promise<unknown> }): Promise<unknown[]> {
+  const results: unknown[] = [];
+  for (const body of BODIES) results.push(await store.transact(body));
+  return results.slice(1);
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each([
+  ["node", NESTED_RECORDS_VERSION],
+  ["client", NESTED_RECORDS_VERSION],
+  ["node", NESTED_RECORDS_VERSION - 1],
+  ["client", NESTED_RECORDS_VERSION - 1],
+])("a %s has the results of an embedded store at feature version %i", async (where, version) => {
+  const expected = await resultsIn(await Khonsu.open());
+  const spies = [vi.spyOn(RowList, "encode"), vi.spyOn(RowList, "encodePartial")];
+  await inCluster({ nodes: 1, shards: 1, featureVersionOf: () => version }, async (cluster) => {
+    const session = where === "node" ? cluster.node(1).session() : outsideSession(cluster);
+    expect(await cluster.runtime.settle(resultsIn(session))).toEqual(expected);
+  });
+  const records = spies.flatMap(({ mock }) => mock.results.flatMap(({ value }) => value ?? []));
+  expect(records.some(RowList.isNested)).toBe(version === NESTED_RECORDS_VERSION);
+});
