@@ -396,6 +396,9 @@ function converterOf(type: SomeRowType, number: number, stored: Field | undefine
       return typeof cell === "number" ? columnType.fromStored(cell) : toValue(cell);
     };
   }
+  // The value of a list shares nothing with its cell, and a copy of a vector costs as much as the value.
+  if (DataType.isList(values) || DataType.isFixedSizeList(values))
+    read = (column, slot) => toValue(column.borrow(slot));
   let toCell = toStoredCell;
   // V8 inlines a call only if its site has always had the same function.
   if (!isPlain) toCell = (value, table) => toStoredCell(type.storedValue(number, value), table);

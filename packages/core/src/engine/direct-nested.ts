@@ -84,10 +84,13 @@ function lists(item: DataType, direct: Direct, size: number | undefined): Direct
   };
 }
 
-function numbersIn(cell: Uint8Array, Numbers: Float32ArrayConstructor): number[] | undefined {
-  const width = Numbers.BYTES_PER_ELEMENT;
-  if (cell.byteOffset % width !== 0) return undefined;
-  const numbers = new Numbers(cell.buffer, cell.byteOffset, cell.length / width);
+/** A borrowed cell may begin at any byte, which a typed array may not. */
+const aligned = new Uint8Array(2 ** 14);
+
+function numbersIn(cell: Uint8Array, Numbers: Float32ArrayConstructor): number[] {
+  const bytes = cell.length <= aligned.length ? aligned : new Uint8Array(cell.length);
+  bytes.set(cell);
+  const numbers = new Numbers(bytes.buffer, 0, cell.length / Numbers.BYTES_PER_ELEMENT);
   // `Array.from` takes several times as long.
   const list = new Array<number>(numbers.length);
   for (let i = 0; i < list.length; i++) list[i] = numbers[i]!;

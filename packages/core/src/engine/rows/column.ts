@@ -159,7 +159,7 @@ export abstract class Column {
   }
 
   /** Like `get`, for a cell that is used at once. It may share the bytes of the column. */
-  protected borrow(slot: number): Cell {
+  borrow(slot: number): Cell {
     return this.get(slot);
   }
 

@@ -112,7 +112,7 @@ class ArrowColumn extends ReadOnlyColumn {
     return new DictionaryColumn(this.type, capacity).fill(this.data!, size);
   }
 
-  protected override borrow(slot: number): Cell {
+  override borrow(slot: number): Cell {
     return (this.type.borrow ?? this.type.read)(this.data!, slot);
   }
 }

@@ -376,7 +376,7 @@ class EncodedColumn extends HeapColumn {
     this.set(slot, cell);
   }
 
-  protected override borrow(slot: number): Cell {
+  override borrow(slot: number): Cell {
     return this.decode(slot, decodeBorrowed);
   }
 }

@@ -87,7 +87,7 @@ export class SegmentedColumn extends ReadOnlyColumn {
     return this.slice(0, size);
   }
 
-  protected override borrow(slot: number): Cell {
+  override borrow(slot: number): Cell {
     const segment = this.#segments[indexOf(this.#segments, slot)]!;
     return (this.type.borrow ?? this.type.read)(segment.data, slot - segment.start);
   }
