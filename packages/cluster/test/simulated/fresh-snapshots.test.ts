@@ -95,7 +95,7 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
 
   test("of two shards runs twice beside writers of both", () =>
     inScene(where, async ({ commit, own }) => {
-      const seen = [];
+      const seen: unknown[] = [];
       await own.transact(async (tx) => {
         seen.push([await get(tx, ODD), await get(tx, EVEN)]);
         await commit((rival) => [ODD, EVEN].forEach((key) => void set(key, seen.length)(rival)));
