@@ -172,6 +172,47 @@ test("PT-4: a read that is overtaken by the creation of its table finds no corru
     expect(await cluster.runtime.settle(client.session.transact(body))).toBeUndefined();
   }));
 
+const Remark = rowType(
+  { shop: new Int32(), id: new Int32() },
+  {
+    key: ["shop", "id"],
+    references: { ofVisit: { on: ["shop", "id"], table: "visits", onDelete: "cascade" } },
+  },
+);
+const CONVERSIONS = [{ partitions: 2 }, { partitionBy: ["id"] }, { partitionBy: null }];
+
+test.each(["client", "node"].flatMap((where) => CONVERSIONS.map((change) => [where, change] as const)))(
+  "PT-4: a delete in a %s under read committed finds its row after the conversion %j",
+  (where, change) =>
+    inCluster({ nodes: 1, shards: 2 }, async (cluster) => {
+      const other = cluster.node(1).session();
+      const session = where === "node" ? cluster.node(1).session() : new Client(cluster).session;
+      const Partitioned = rowType(
+        { shop: new Int32(), id: new Int32() },
+        { key: ["shop", "id"], ...BY_SHOP },
+      );
+      const Bare = rowType({ shop: new Int32(), id: new Int32() }, { key: ["shop", "id"] });
+      const [shop, id] = [SHOPS[0]!, SHOPS[1]!];
+      const fill: Body = async (tx) => {
+        await tx.defineTable("visits", Partitioned);
+        await tx.defineTable("remarks", Remark);
+        await tx.table("visits", Bare).insert({ shop, id });
+        await tx.table("remarks", Remark).insert({ shop, id });
+      };
+      await cluster.runtime.settle(other.transact(fill));
+      let attempts = 0;
+      const remove: Body = async (tx) => {
+        await tx.table("visits", Bare).get([shop, -1]);
+        if (++attempts === 1) await other.transact((rival) => rival.alterTable("visits", change));
+        await tx.table("visits", Bare).delete([shop, id]);
+      };
+      await cluster.runtime.settle(session.transact(remove, { isolation: "read-committed" }));
+      const count: Body = (tx) =>
+        Promise.all(["visits", "remarks"].map((name) => tx.table(name, Bare).count()));
+      expect(await cluster.runtime.settle(other.transact(count))).toEqual([0, 0]);
+    }),
+);
+
 test("TX-34: a node that is cut off serves stale reads of partitions, also to a client that has seen none", () =>
   inCluster({ shards: SHARDS }, async (cluster) => {
     const { runtime } = cluster;

@@ -25,6 +25,7 @@ import {
   type TableDefinition,
   type TableMetadata,
   TransactionSequences,
+  tableOfKey,
 } from "@khonsu/core/tables";
 import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
 import { chunksOf } from "@khonsu/core/values";
@@ -256,7 +257,10 @@ export class ClusterRuleStore implements StoredTables {
   }
 
   #open(operation: TableOperation, { name, keyColumn, schema, definition }: RuledTable): TableAccess {
-    const open = localTable(this.#state, name) ?? new ShardTable(operation, name, keyColumn, schema);
+    // PT-4: a partition that a conversion has removed or refilled must not read as empty.
+    const layout = definition.partitioning && layoutOf(tableOfKey(name), definition);
+    const own = layout === undefined ? operation : operation.inPartition(layout, name);
+    const open = localTable(this.#state, name) ?? new ShardTable(own, name, keyColumn, schema);
     const { definition: found, schema: columns } = open.table;
     const isSame = found !== undefined && encodeDefinition(found) === encodeDefinition(definition);
     // Under read committed a read may bring a newer table, in which cells have other positions.
