@@ -1,9 +1,10 @@
 /** Rows with dictionaries, lists and structs travel as records once the shard knows them (TX-52). */
+import { backup, restore } from "@khonsu/cluster";
 import { Khonsu, list, optional, rowType, struct, type TransactionContext, vector } from "@khonsu/core";
 import { RowList } from "@khonsu/core/tables";
 import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
-import { inCluster, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { NESTED_RECORDS_VERSION } from "../../src/shard/feature-versions.ts";
 import { range } from "../table-log.ts";
 
@@ -65,4 +66,58 @@ test.each([
   });
   const records = spies.flatMap(({ mock }) => mock.results.flatMap(({ value }) => value ?? []));
   expect(records.some(RowList.isNested)).toBe(version === NESTED_RECORDS_VERSION);
+});
+
+const TABLES = range(0, 6).map((n) => `table-${n}`);
+const CHANGED = [{ ...itemOf(1), tags: [] }, itemOf(2)];
+
+/** Leaves tables whose last commits are a whole and a partial nested record. */
+async function fill(store: { transact(body: Body): Promise<unknown> }): Promise<void> {
+  const inEach = (write: (table: ReturnType<typeof items>) => unknown) =>
+    store.transact((tx) => Promise.all(TABLES.map((name) => write(tx.table(name, Item)))));
+  await store.transact((tx) => Promise.all(TABLES.map((name) => tx.defineTable(name, Item))));
+  for (const n of [1, 2]) await inEach((table) => table.insert(itemOf(n)));
+  await inEach((table) => table.update("item 1", { tags: [] }));
+}
+
+const rowsOfEach = (tx: TransactionContext) =>
+  Promise.all(TABLES.map(async (name) => (await tx.table(name, Item).by("bySize").page()).rows));
+
+test("the rows of nested records move to a new shard and back, and take further changes there", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    const settle = cluster.runtime.settle.bind(cluster.runtime);
+    await settle(fill(session));
+    await migration(cluster, { kind: "split", shard: 0 });
+    const shards = TABLES.map((name) => cluster.placement.shardOf(name));
+    expect(new Set(shards).size).toBe(2);
+    const added = shards.find((shard) => shard !== 0)!;
+    expect(cluster.node(1).replicaOf(added)!.log.machine.featureVersion).toBe(NESTED_RECORDS_VERSION);
+    expect(await settle(session.transact(rowsOfEach))).toEqual(TABLES.map(() => CHANGED));
+    const place = { zip: 7 };
+    const update: Body = (tx) =>
+      Promise.all(TABLES.map((name) => tx.table(name, Item).update("item 2", { place })));
+    await settle(session.transact(update));
+    await migration(cluster, { kind: "merge", shard: added, into: 0 });
+    const expected = TABLES.map(() => [CHANGED[0], { ...itemOf(2), place }]);
+    expect(await settle(cluster.node(2).session().transact(rowsOfEach))).toEqual(expected);
+    expect(cluster.problems).toEqual([]);
+  }));
+
+test("a backup of the rows of nested records is restored below their feature version", async () => {
+  const chunks: Uint8Array[] = [];
+  await inCluster({ nodes: 1 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    await cluster.runtime.settle(fill(session));
+    await cluster.runtime.settle(backup(session, { write: async (bytes) => void chunks.push(bytes) }));
+  });
+  await inCluster({ nodes: 1, featureVersionOf: () => NESTED_RECORDS_VERSION - 1 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    await cluster.runtime.settle(
+      restore(session, async function* () {
+        yield* chunks;
+      }),
+    );
+    expect(await cluster.runtime.settle(session.transact(rowsOfEach))).toEqual(TABLES.map(() => CHANGED));
+  });
 });

@@ -10,6 +10,7 @@ import { cellTypeOf } from "../../../../core/src/engine/cells/cell-types.ts";
 import { encodeList } from "../../../../core/test/row-changes.ts";
 import { buildSliced, Random, randomModels, randomType } from "../../../../testkit/src/values/index.ts";
 import { cities, put, range, restored, TableLog } from "../../../test/table-log.ts";
+import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";
 import { NESTED_RECORDS_VERSION } from "../feature-versions.ts";
@@ -128,8 +129,31 @@ test("TX-52: a read gets a nested record only if it allows one", () => {
   for (const bytes of [nested!, stream!]) expect(new RowList(bytes).cells).toEqual([[1, "city 1"]]);
 });
 
+const City = rowType({ id: new Int32(), city: new Dictionary(new Utf8(), new Int8()) }, { key: "id" });
+
+test.each([
+  ["whole", RowList.encode(City.schema, [[1, "Oslo"]], true, true)!, "Oslo"],
+  ["partial", RowList.encodePartial(City.schema, [[1, _]], true)!, "Lyon"],
+])("a checkpoint keeps a prepared nested record that is %s, and its lock", (_name, bytes, city) => {
+  const log = new TableLog(NESTED_RECORDS_VERSION, { supportsTables: true });
+  define(log, defineOf(City));
+  log.commit(rowsOperation(RowList.encode(City.schema, [[1, "Lyon"]], true, true)!));
+  const { id, verdict } = log.prepare(rowsOperation(bytes));
+  expect([RowList.isNested(bytes), verdict]).toEqual([true, "prepared"]);
+  const [original, from] = [log.machine, log.entries.length];
+  log.machine = restored(original);
+  const rival = (key: number) => rowsOperation(RowList.encode(City.schema, [[key, "Bern"]], true, true)!);
+  expect(log.commit(rival(1))).not.toBe("committed");
+  expect([log.commit(rival(2)), log.decide(id)]).toEqual(["committed", "committed"]);
+  expect(City.rows(log.rows)).toEqual([
+    { id: 1, city },
+    { id: 2, city: "Bern" },
+  ]);
+  for (const entry of log.entries.slice(from)) original.apply(decodeCommand(entry));
+  expect(stateHash(log.machine)).toBe(stateHash(original));
+});
+
 test("TX-52: a watch gets the rows of nested records as Arrow streams", () => {
-  const City = rowType({ id: new Int32(), city: new Dictionary(new Utf8(), new Int8()) }, { key: "id" });
   const log = new TableLog(NESTED_RECORDS_VERSION, { supportsTables: true });
   define(log, defineOf(City));
   const from = log.machine.clock;
