@@ -17,6 +17,7 @@ const CHUNK_LIST = inShard("values/chunk-list.test.ts");
 const MIXED_ROWS = inShard("tables/mixed-rows.test.ts");
 const RECORDS = inShard("records.slow.test.ts");
 const PARTIAL = inShard("tables/partial-records.test.ts");
+const NESTED = inShard("tables/nested-records.test.ts");
 const LOCAL = testTrial("cluster", "test/simulated/local-tables.test.ts");
 const IN_PLACE = inShard(
   "values/table-version.slow.test.ts",
@@ -347,6 +348,30 @@ const mutants: readonly Mutant[] = [
     file: shard("values/chunk-list.ts"),
     search: "(at.#held?.hash ?? -1) === hash",
     replace: "hash === -1",
+  },
+  {
+    name: "tx-52-nested-below-version",
+    trial: NESTED,
+    description: "A replica at feature version 8 takes a nested record, which a released one refuses.",
+    file: shard("legacy/without-records.ts"),
+    search: "if (version >= NESTED_RECORDS_VERSION) return transaction;",
+    replace: "if (version >= PARTIAL_RECORDS_VERSION) return transaction;",
+  },
+  {
+    name: "tx-52-nested-unasked",
+    trial: NESTED,
+    description: "A client that knows only flat records is sent a nested one.",
+    file: shard("read.ts"),
+    search: "read.takesShortSchema, read.takesNestedRecords)",
+    replace: "read.takesShortSchema, true)",
+  },
+  {
+    name: "tx-52-nulls-not-counted",
+    trial: testTrial("core", "test/nested-records.test.ts"),
+    description: "The nulls of a nested record may stand for any number of Arrow elements.",
+    file: "packages/core/src/values/record-rules.ts",
+    search: "return padding <= PADDING_MAX;",
+    replace: "return Number.isFinite(padding);",
   },
 ];
 
