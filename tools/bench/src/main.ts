@@ -17,6 +17,7 @@ import { LOAD_GROUPS } from "./suites/load.ts";
 import { ORDER_GROUPS } from "./suites/orders.ts";
 import { PARTITION_GROUPS } from "./suites/partitions.ts";
 import { MIN_ROWS, ROW_GROUPS } from "./suites/rows.ts";
+import { SHAPE_GROUPS } from "./suites/shapes.ts";
 import type { OrdersOptions, Suite } from "./suites/suite.ts";
 
 /** The suites that take `--only` and `--rows`. */
@@ -26,6 +27,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   cluster: CLUSTER_GROUPS,
   orders: ORDER_GROUPS,
   partitions: PARTITION_GROUPS,
+  shapes: SHAPE_GROUPS,
 };
 
 interface BenchOptions extends OrdersOptions {

@@ -2,10 +2,11 @@
  * Nodes of Khonsu, three by default, with the defaults of `khonsu serve`. A node syncs each write before it
  * acknowledges it.
  */
+import { fileURLToPath } from "node:url";
 import { KeyMap } from "@khonsu/cluster/internal";
 import { configureNodes } from "../../../../apps/node/src/launcher/loopback-cluster.ts";
 import type { NodeProcess, NodeSettings } from "../../../../apps/node/src/launcher/node-process.ts";
-import { MEMBERS, type TestCluster } from "./test-cluster.ts";
+import { MEMBERS, startCluster, type TestCluster } from "./test-cluster.ts";
 
 /** The default of `placement.shards`. */
 export const SHARDS = 1;
@@ -35,6 +36,13 @@ export async function khonsuCluster(
     leaderOf: (key) => leaderOf(nodes, KEY_MAP.shardOf(key)),
     close: async () => {},
   };
+}
+
+/** Starts one node that runs the app in `module`, until `resources` are disposed of. */
+export async function startAppNode(resources: AsyncDisposableStack, module: URL): Promise<TestCluster> {
+  const app = { module: fileURLToPath(module) };
+  const node = await startCluster((directory) => khonsuCluster(directory, 1, undefined, { app }));
+  return resources.adopt(node, () => node.close());
 }
 
 /** The leader of a shard, according to the members that respond. The leader itself must be among them. */

@@ -1,10 +1,8 @@
 /** The stores of one comparison: loads them, measures them in alternating rounds, and audits them. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { compare } from "../compare.ts";
 import type { Progress } from "../progress.ts";
 import type { Detail, MeasuredRow } from "../report/row.ts";
+import { temporaryDirectory } from "../temporary-directory.ts";
 import { type RoundLengths, timed } from "../timed.ts";
 import { AuditedStore } from "./stores/audited-store.ts";
 import type { ChildStore } from "./stores/child-store.ts";
@@ -38,9 +36,8 @@ export class Contest implements AsyncDisposable {
   }
 
   /** A new directory, which is removed after the stores that are added later. */
-  async directory(): Promise<string> {
-    const directory = await mkdtemp(join(tmpdir(), "bench-orders-"));
-    return this.#resources.adopt(directory, () => rm(directory, { recursive: true, force: true }));
+  directory(): Promise<string> {
+    return temporaryDirectory(this.#resources, "orders");
   }
 
   /**

@@ -1,11 +1,9 @@
 /** A read or write by key in a partitioned table, beside the same in an ordinary one. */
-import { fileURLToPath } from "node:url";
 import { connectApp } from "@khonsu/app/client";
 import { Khonsu, type Row, type RowType, rowType, type Store, type TransactionContext } from "@khonsu/core";
 import { connectCluster } from "@khonsu/transport-connect";
 import { Float64, Int32, Utf8 } from "apache-arrow";
-import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
-import { startCluster } from "../cluster/test-cluster.ts";
+import { startAppNode } from "../cluster/khonsu-cluster.ts";
 import { type BenchCase, type CompareOptions, compare, type Prepared } from "../compare.ts";
 import { concurrently } from "../concurrently.ts";
 import type { MeasuredRow } from "../report/row.ts";
@@ -92,10 +90,8 @@ export async function embeddedByKey(operations: number, options: CompareOptions)
 }
 
 export async function nodeByKey(operations: number, options: CompareOptions): Promise<MeasuredRow[]> {
-  const app = { module: fileURLToPath(new URL("./accounts-app.ts", import.meta.url)) };
   await using resources = new AsyncDisposableStack();
-  const node = await startCluster((directory) => khonsuCluster(directory, 1, undefined, { app }));
-  resources.defer(() => node.close());
+  const node = await startAppNode(resources, new URL("./accounts-app.ts", import.meta.url));
   const client = resources.use(await connectCluster({ addresses: [...node.addresses] }));
   const api = resources.adopt(connectApp<typeof accountsApp>({ addresses: [...node.addresses] }), (each) =>
     each.close(),

@@ -15,6 +15,7 @@ import { partitions } from "./partitions.ts";
 import { rows } from "./rows.ts";
 import { rules } from "./rules.ts";
 import { scaling } from "./scaling.ts";
+import { shapes } from "./shapes.ts";
 import { split, splitKeys } from "./split.ts";
 import { sql } from "./sql.ts";
 import type { Measure, Suite } from "./suite.ts";
@@ -46,6 +47,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   load: suite(load, 3.5, 1),
   sql: suite(sql, 8, 2),
   flight: suite(flight, 3, 1),
+  shapes: suite(shapes, 6, 1),
   smallbank: suite(smallBank, 7, 3),
   orders: { measure: orders, minutes: minutesOfOrders },
   partitions: suite(partitions, 9, 3),
