@@ -1,29 +1,14 @@
 /** The stores of one comparison: loads them, measures them in alternating rounds, and audits them. */
-import { compare } from "../compare.ts";
-import type { Progress } from "../progress.ts";
+import { type ContestPlan, type Entrant, measureEntrants } from "../entrants.ts";
 import type { Detail, MeasuredRow } from "../report/row.ts";
 import { temporaryDirectory } from "../temporary-directory.ts";
-import { type RoundLengths, timed } from "../timed.ts";
 import { AuditedStore } from "./stores/audited-store.ts";
 import type { ChildStore } from "./stores/child-store.ts";
 import type { OrderStore } from "./stores/order-store.ts";
 import type { Scale } from "./workload/distributions.ts";
 
-export interface OrdersPlan extends RoundLengths {
+export interface OrdersPlan extends ContestPlan {
   readonly scale: Scale;
-  readonly rounds: number;
-  /** The first warm-up of a store. V8 needs many thousands of transactions to compile all of their code. */
-  readonly compileSeconds: number;
-  readonly progress: Progress;
-}
-
-/** One subject of a case. */
-export interface Entrant {
-  readonly audited: AuditedStore;
-  readonly callers: number;
-  /** Default: the name of the store. */
-  readonly name?: string;
-  readonly isolation?: "serializable";
 }
 
 export class Contest implements AsyncDisposable {
@@ -56,15 +41,9 @@ export class Contest implements AsyncDisposable {
     return this.#load(this.#resources.use(store));
   }
 
-  /** Measures one case, and then audits all stores. Ratios are relative to the first entrant. */
+  /** Measures one case, and then audits its stores. Ratios are relative to the first entrant. */
   async measure(name: string, entrants: readonly Entrant[]): Promise<MeasuredRow[]> {
-    const { rounds, progress } = this.plan;
-    const subjects = entrants.map(({ audited, callers, name = audited.store.name, isolation }) =>
-      timed(name, this.plan, [], (seconds) => audited.drive(seconds, callers, { isolation })),
-    );
-    const rows = await compare([{ name, subjects, operations: 1 }], { suite: "orders", rounds, progress });
-    for (const audited of this.#stores) await audited.audit(`"${name}"`);
-    return rows;
+    return (await measureEntrants("orders", name, entrants, this.plan)).rows;
   }
 
   /** Restarts each store, one at a time, and audits it again. */

@@ -1,8 +1,9 @@
 /** The comparisons of the suite `orders`. */
 import { builtProgram } from "../../../one-package/src/built-program.ts";
 import { ifAvailable } from "../compare.ts";
+import { atBothLevels, caseOf, type Entrant } from "../entrants.ts";
 import type { MeasuredRow, SuiteResult } from "../report/row.ts";
-import type { Contest, Entrant } from "./contest.ts";
+import type { Contest } from "./contest.ts";
 import { postgresStore } from "./postgres/postgres-store.ts";
 import { ChildStore } from "./stores/child-store.ts";
 import { NodeStore } from "./stores/node-store.ts";
@@ -78,21 +79,11 @@ async function functions(
   const khonsu = await contest.start(await NodeStore.create("khonsu", nodes), 64);
   const subjects: Omit<Entrant, "callers">[] = [{ audited: khonsu }];
   const postgres = await ifAvailable("PostgreSQL", postgresStore, contest.plan.progress);
-  if (postgres !== undefined) {
-    const audited = await contest.adopt(postgres);
-    subjects.push(
-      { audited, name: `${postgres.name}, read committed` },
-      { audited, name: `${postgres.name}, serializable`, isolation: "serializable" },
-    );
-  }
+  if (postgres !== undefined) subjects.push(...atBothLevels(await contest.adopt(postgres)));
   const cases: MeasuredRow[][] = [];
   for (const callers of callerCounts) {
     const entrants = subjects.map((subject) => ({ ...subject, callers }));
     cases.push(await contest.measure(caseOf(where, callers), entrants));
   }
   return cases;
-}
-
-function caseOf(where: string, callers: number): string {
-  return `${where}, ${callers} ${callers === 1 ? "caller" : "callers"}`;
 }

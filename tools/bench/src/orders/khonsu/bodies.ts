@@ -4,6 +4,7 @@
  */
 import { AppError, type Tables } from "@khonsu/app";
 import type { MaybePromise } from "@khonsu/core";
+import { after, all } from "../../after.ts";
 import { addressColumns, DISTRICT_INFO, DISTRICTS, type TABLES } from "../workload/schema.ts";
 import {
   brandOf,
@@ -20,7 +21,6 @@ import {
   UNKNOWN_ITEM,
   withPayment,
 } from "../workload/transactions.ts";
-import { after, all } from "./after.ts";
 
 export type OrderTables = Tables<typeof TABLES>;
 type Body<K extends Kind> = (tables: OrderTables, input: Inputs[K]) => MaybePromise<Results[K]>;

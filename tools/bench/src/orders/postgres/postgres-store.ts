@@ -1,6 +1,7 @@
 /** Order entry on PostgreSQL. The callers are clients of pgbench, so they take little of the CPU. */
 import { readFile } from "node:fs/promises";
-import { PostgresServer } from "../../peers/postgres-server.ts";
+import { driveScripts, openTunedPostgres } from "../../peers/postgres-application.ts";
+import type { PostgresServer } from "../../peers/postgres-server.ts";
 import { TOTALS_SQL, totalsOfRows } from "../audit/totals.ts";
 import type { OrderStore } from "../stores/order-store.ts";
 import type { Scale } from "../workload/distributions.ts";
@@ -8,22 +9,6 @@ import { type AnyRow, piecesOf } from "../workload/population.ts";
 import { columnsOf, TABLE_NAMES, type TableName } from "../workload/schema.ts";
 import { type Dialect, sqlSchema } from "../workload/sql-schema.ts";
 import { LAST_NAME_SQL, type Script, scriptsOf, statementOf } from "./statements.ts";
-
-const SETTINGS = [
-  // All data stays in memory, as it does in Khonsu.
-  "shared_buffers=1GB",
-  "random_page_cost=1.1",
-  // A checkpoint would slow whichever subject is measured at that moment.
-  "max_wal_size=16GB",
-  "checkpoint_timeout=1h",
-  // Planning or compiling such short statements costs more than it saves.
-  "plan_cache_mode=force_generic_plan",
-  "jit=off",
-  // Otherwise each serialization failure is logged.
-  "log_min_messages=fatal",
-];
-/** Before this version, pgbench cannot repeat a transaction after a serialization failure. */
-const MIN_VERSION = 15;
 
 /** Free space in a page lets an update leave the indexes alone. */
 const FILL_FACTORS: Partial<Record<TableName, number>> = {
@@ -42,23 +27,13 @@ const DIALECT: Dialect = {
 
 /** @throws Unavailable */
 export async function postgresStore(): Promise<OrderStore> {
-  const server = await PostgresServer.open({ settings: SETTINGS, minVersion: MIN_VERSION });
+  const server = await openTunedPostgres();
   return {
     name: server.name,
     load: (scale) => load(server, scale),
     async drive(run, isolation) {
-      const scripts = scriptsOf(run);
-      const { count, seconds, logged } = await server.pgbench({
-        scripts,
-        seconds: run.seconds,
-        clients: run.callers,
-        options: ["--max-tries=0", `--random-seed=${run.seed}`],
-        settings: isolation === undefined ? [] : [`default_transaction_isolation=${isolation}`],
-      });
-      const countOf = (kind: Script["kind"]) =>
-        logged.filter(({ script }) => scripts[script]!.kind === kind).length;
-      const latencies = logged.map(({ microseconds }) => microseconds);
-      return { count, seconds, latencies, orders: countOf("newOrder"), payments: countOf("payment") };
+      const { countOf, ...ran } = await driveScripts(server, scriptsOf(run), run, isolation);
+      return { ...ran, orders: countOf("newOrder"), payments: countOf("payment") };
     },
     async execute(requests) {
       const rows = await server.psql(requests.map(statementOf).join("\n"));

@@ -1,16 +1,13 @@
 /** The calls of the functions: for a given request, and as scripts of pgbench that draw theirs. */
+import { type Script as ScriptOf, scriptText } from "../../peers/postgres-application.ts";
 import { upTo } from "../../workloads/workload.ts";
 import { BOUNDS, MIX, PERCENT, SKEWS, type Skew, SYLLABLES } from "../workload/distributions.ts";
 import { DISTRICTS } from "../workload/schema.ts";
 import type { Terminals } from "../workload/terminal.ts";
 import type { CustomerChoice, Kind, OrderRequest } from "../workload/transactions.ts";
 
-export interface Script {
-  /** pgbench sees no results, so the orders that roll back have their own script and can be counted. */
-  readonly kind: Kind | "rolledBack";
-  readonly weight: number;
-  readonly text: string;
-}
+/** pgbench sees no results, so the orders that roll back have their own script and can be counted. */
+export type Script = ScriptOf<Kind | "rolledBack">;
 
 /** pgbench draws only numbers, so the server spells the name. The number 0 stands for no name. */
 export const LAST_NAME_SQL = `
@@ -68,7 +65,7 @@ export function scriptsOf({ scale, callers }: Terminals): Script[] {
       variables[`supplier${n}`] = choose(happens("remoteLine"), otherWarehouse, ":w");
       variables[`quantity${n}`] = uniform("quantity");
     }
-    return textOf(variables, `call new_order(:w, :d, :id, :lines, ${arrays}, ${ORDER_RESULTS})`);
+    return scriptText(variables, `call new_order(:w, :d, :id, :lines, ${arrays}, ${ORDER_RESULTS})`);
   };
   const item = skewed(SKEWS.item, items);
   const payer = {
@@ -99,12 +96,7 @@ export function scriptsOf({ scale, callers }: Terminals): Script[] {
 }
 
 function script(kind: Kind, variables: Record<string, string>, statement: string): Script {
-  return { kind, weight: MIX[kind] * 100, text: textOf(variables, statement) };
-}
-
-function textOf(variables: Record<string, string>, statement: string): string {
-  const assignments = Object.entries(variables).map(([name, value]) => `\\set ${name} ${value}\n`);
-  return `${assignments.join("")}${statement};\n`;
+  return { kind, weight: MIX[kind] * 100, text: scriptText(variables, statement) };
 }
 
 function uniform(input: keyof typeof BOUNDS): string {

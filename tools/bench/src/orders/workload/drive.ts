@@ -1,12 +1,9 @@
 /** Runs callers without think times, and counts the transactions that the store acknowledges. */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { isAppError } from "@khonsu/app";
+import { type Caller, callFor } from "../../concurrently.ts";
 import type { TimedRun } from "../../timed.ts";
 import { Terminal, type Terminals } from "./terminal.ts";
 import { type OrderRequest, UNKNOWN_ITEM } from "./transactions.ts";
-
-/** A store in memory never waits for I/O, so its timers and background work would not run otherwise. */
-const CALLS_BETWEEN_YIELDS = 64;
 
 export interface Run extends Terminals {
   readonly seconds: number;
@@ -34,23 +31,12 @@ export async function drive(
   own = Array.from({ length: run.callers }, (_, caller) => caller),
 ): Promise<Ran> {
   const acknowledged = { orders: 0, payments: 0 };
-  const latencies: number[] = [];
-  const startedAt = performance.now();
-  const endsAt = startedAt + run.seconds * 1000;
-  const callUntilEnd = async (caller: number) => {
+  const callers = own.map((caller): Caller<OrderRequest> => {
     const terminal = new Terminal(run, caller);
-    for (let calls = 1, now = startedAt; now < endsAt; calls++) {
-      if (calls % CALLS_BETWEEN_YIELDS === 0) await nextTurn();
-      const request = terminal.next();
-      const sentAt = performance.now();
-      await send(call, request, caller, acknowledged);
-      now = performance.now();
-      latencies.push((now - sentAt) * 1000);
-    }
-  };
-  await Promise.all(own.map(callUntilEnd));
-  const seconds = (performance.now() - startedAt) / 1000;
-  return { ...acknowledged, count: latencies.length, seconds, latencies };
+    return { next: () => terminal.next(), send: (request) => send(call, request, caller, acknowledged) };
+  });
+  const ran = await callFor(run.seconds, callers);
+  return { ...acknowledged, ...ran };
 }
 
 /** Runs the given requests one after another. */
