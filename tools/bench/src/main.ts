@@ -12,6 +12,7 @@ import { type Provenance, provenance } from "./report/provenance.ts";
 import { keep, sameColumns } from "./report/results.ts";
 import { jsonRow, type Row, type SuiteResult } from "./report/row.ts";
 import { CLUSTER_GROUPS } from "./suites/cluster.ts";
+import { HELP_DESK_GROUPS } from "./suites/helpdesk.ts";
 import { suites } from "./suites/index.ts";
 import { LOAD_GROUPS } from "./suites/load.ts";
 import { ORDER_GROUPS } from "./suites/orders.ts";
@@ -28,6 +29,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   orders: ORDER_GROUPS,
   partitions: PARTITION_GROUPS,
   shapes: SHAPE_GROUPS,
+  helpdesk: HELP_DESK_GROUPS,
 };
 
 interface BenchOptions extends OrdersOptions {
@@ -73,14 +75,14 @@ const program = new Command("bench")
     ).argParser(count),
   )
   .addOption(
-    new Option("--only <group>", "rows, load, cluster, orders: run one group of workloads").choices(
-      Object.values(GROUPS).flat(),
-    ),
+    new Option("--only <group>", `${Object.keys(GROUPS).join(", ")}: run one group of workloads`).choices([
+      ...new Set(Object.values(GROUPS).flat()),
+    ]),
   )
   .addOption(
     new Option(
       "--rows <count>",
-      "rows, load, cluster: the size of the tables; orders: the number of items",
+      "rows, load, cluster, shapes: the size of the tables; orders: the items; helpdesk: the customers",
     ).argParser(tableSize),
   )
   .addOption(

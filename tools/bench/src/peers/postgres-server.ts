@@ -148,7 +148,8 @@ export class PostgresServer implements AsyncDisposable {
     const PGOPTIONS = settings.map((each) => `--${each}`).join(" ");
     // The user's variables could name another server, or other settings.
     const options = { cwd: this.#directory, env: { PATH: process.env.PATH, LC_ALL: "C", PGOPTIONS } };
-    const running = promisify(execFile)(program!, rest, options);
+    // An audit may read whole tables.
+    const running = promisify(execFile)(program!, rest, { ...options, maxBuffer: Number.POSITIVE_INFINITY });
     // A program that fails stops reading, and its own error says more than the broken pipe.
     running.child.stdin!.on("error", () => {}).end(input);
     return (await running).stdout;

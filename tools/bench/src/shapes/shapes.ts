@@ -91,6 +91,8 @@ export const SHAPES = {
   reference: shape({ references: { onShelf: { on: ["shelf"], table: "shelves" } } }),
   partitions: shape(PARTITIONS),
   checkAndPartitions: shape({ ...CHECK, ...PARTITIONS }),
+  /** Its ratio to the plain shape shows the noise of a run. */
+  plainAgain: shape({}),
 } as const satisfies Record<string, Shape>;
 
 export type ShapeName = keyof typeof SHAPES;

@@ -7,6 +7,7 @@ import { durable } from "./durable.ts";
 import { failover } from "./failover.ts";
 import { files } from "./files.ts";
 import { flight } from "./flight.ts";
+import { helpDesk } from "./helpdesk.ts";
 import { jobs } from "./jobs.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
@@ -47,6 +48,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   load: suite(load, 3.5, 1),
   sql: suite(sql, 8, 2),
   flight: suite(flight, 3, 1),
+  helpdesk: suite(helpDesk, 4, 0.8),
   shapes: suite(shapes, 6, 1),
   smallbank: suite(smallBank, 7, 3),
   orders: { measure: orders, minutes: minutesOfOrders },

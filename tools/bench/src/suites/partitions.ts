@@ -5,6 +5,7 @@ import { embeddedByKey, nodeByKey } from "../partitions/by-key.ts";
 import { fourthNode, threeNodes } from "../partitions/order-entry.ts";
 import { count } from "../report/chart.ts";
 import type { SuiteResult } from "../report/row.ts";
+import { measureGroups } from "./groups.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const WAREHOUSES = 24;
@@ -39,12 +40,8 @@ export const PARTITION_GROUPS: readonly string[] = Object.keys(GROUPS);
 
 export async function partitions(options: SuiteOptions): Promise<SuiteResult> {
   const plan = options.quick ? QUICK : FULL;
-  const results: SuiteResult[] = [];
-  for (const [name, group] of Object.entries(GROUPS))
-    if (options.only === undefined || options.only === name) results.push(await group(options, plan));
   return {
-    rows: results.flatMap((result) => result.rows),
-    details: results.flatMap((result) => result.details),
+    ...(await measureGroups(GROUPS, options.only, options, plan)),
     notes: [
       `Order entry has ${WAREHOUSES} warehouses and ${count(options.rows ?? plan.items)} items, in 16 partitions.`,
       "Each shard has one replica. All nodes share this machine, so their rates show no speed-up.",

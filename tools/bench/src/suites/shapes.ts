@@ -10,6 +10,7 @@ import { CALLERS, type Operation } from "../shapes/shape-driver.ts";
 import type { FromShapes, Place, ToShapes } from "../shapes/shape-process.ts";
 import { SHAPE_NAMES, type ShapeName } from "../shapes/shapes.ts";
 import { temporaryDirectory } from "../temporary-directory.ts";
+import { measureGroups } from "./groups.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 export interface ShapesPlan {
@@ -52,12 +53,8 @@ export function shapes({ quick, only, rows, progress }: SuiteOptions): Promise<S
 }
 
 export async function measureShapes(plan: ShapesPlan, only?: string): Promise<SuiteResult> {
-  const results: SuiteResult[] = [];
-  for (const [name, group] of Object.entries(GROUPS))
-    if (only === undefined || only === name) results.push(await group(plan));
   return {
-    rows: results.flatMap((result) => result.rows),
-    details: results.flatMap((result) => result.details),
+    ...(await measureGroups(GROUPS, only, plan)),
     notes: [
       `All times and rates are of CPU time. Each table starts with ${count(plan.rows)} rows.`,
       `The node and the embedded store beside it are durable, and have ${CALLERS} callers.`,

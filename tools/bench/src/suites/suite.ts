@@ -17,7 +17,7 @@ export interface SuiteOptions extends OrdersOptions {
   readonly quick: boolean;
   /** How many times `failover` kills each leader. Default: 100, or 5 if quick. */
   readonly kills?: number | undefined;
-  /** The group of workloads that `rows`, `load`, `cluster` or `orders` runs. Default: all. */
+  /** The group of workloads to run, in a suite that has groups. Default: all. */
   readonly only?: string | undefined;
   /** The size of the tables of these suites. */
   readonly rows?: number | undefined;
