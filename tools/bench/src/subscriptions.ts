@@ -61,14 +61,15 @@ export class Subscriptions<T> implements Disposable {
   }
 
   async #until(isReached: (result: T | undefined, position: number) => boolean): Promise<void> {
-    const behind = new Set(this.#latest.keys());
+    const lagging = new Set(this.#latest.keys());
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const onTimeout = () => reject(new Error(`Inconsistent: ${behind.size} subscriptions lack their result`));
+    const onTimeout = () =>
+      reject(new Error(`Inconsistent: ${lagging.size} subscriptions lack their result`));
     const timer = setTimeout(onTimeout, LIMIT_MS);
     this.#onChange = (position) => {
-      if (isReached(this.#latest[position], position)) behind.delete(position);
+      if (isReached(this.#latest[position], position)) lagging.delete(position);
       if (this.#error !== undefined) reject(this.#error);
-      else if (behind.size === 0) resolve();
+      else if (lagging.size === 0) resolve();
     };
     for (const position of this.#latest.keys()) this.#onChange(position);
     try {

@@ -14,7 +14,7 @@ export const SUBSCRIPTIONS = 50;
 const STRIDE = 7919;
 const LOADED_AT_ONCE = 2000;
 
-export type Operation = FunctionKind | "rerun" | "transaction" | "update by key";
+export type ShapeOperation = FunctionKind | "rerun" | "transaction" | "update by key";
 
 interface Args {
   readonly n: number;
@@ -65,7 +65,7 @@ export class ShapeDriver {
   }
 
   /** @returns the CPU time for one of `count` operations, in microseconds */
-  async measure(operation: Operation, name: ShapeName, count: number): Promise<number> {
+  async measure(operation: ShapeOperation, name: ShapeName, count: number): Promise<number> {
     const { nodeSeconds = async () => ownCpuSeconds() } = this.#store;
     const each = async (clock: () => Promise<number>, run: () => Promise<void> | void, done = count) => {
       const before = await clock();

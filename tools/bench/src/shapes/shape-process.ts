@@ -5,11 +5,11 @@ import { Khonsu } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
 import { connectCluster } from "@khonsu/transport-connect";
 import { replyToParent } from "../child.ts";
-import { type Operation, ShapeDriver, type ShapeStore, type ShapesApi } from "./shape-driver.ts";
+import { ShapeDriver, type ShapeOperation, type ShapeStore, type ShapesApi } from "./shape-driver.ts";
 import type { ShapeName } from "./shapes.ts";
 import shapesApp from "./shapes-app.ts";
 
-export type Place =
+export type StoreSpec =
   | { readonly kind: "node"; readonly addresses: readonly string[] }
   /** Without a directory, the data is in memory. */
   | { readonly kind: "embedded"; readonly directory?: string };
@@ -17,13 +17,13 @@ export type Place =
 export type ToShapes =
   | {
       readonly kind: "load";
-      readonly place: Place;
+      readonly spec: StoreSpec;
       readonly shapes: readonly ShapeName[];
       readonly rows: number;
     }
   | {
       readonly kind: "measure";
-      readonly operation: Operation;
+      readonly operation: ShapeOperation;
       readonly shape: ShapeName;
       readonly count: number;
     }
@@ -43,20 +43,20 @@ replyToParent<ToShapes, FromShapes>(async (request) => {
     return { kind: "done", microseconds: await driver!.measure(operation, shape, count) };
   }
   if (request.kind === "load") {
-    driver = new ShapeDriver(await open(request.place), request.rows);
+    driver = new ShapeDriver(await open(request.spec), request.rows);
     await driver.load(request.shapes);
   } else if (request.kind === "audit") await driver!.audit();
   return { kind: "done" };
 });
 
-async function open(place: Place): Promise<ShapeStore> {
-  if (place.kind === "node") {
-    const { addresses } = place;
+async function open(spec: StoreSpec): Promise<ShapeStore> {
+  if (spec.kind === "node") {
+    const { addresses } = spec;
     const api = connectApp<typeof shapesApp>({ addresses });
     const db = await connectCluster({ addresses });
     return { db, api: api as unknown as ShapesApi, nodeSeconds: () => api.cpuSeconds() };
   }
-  const { directory } = place;
+  const { directory } = spec;
   const db = await Khonsu.open(
     directory === undefined ? {} : { storage: await LevelStorage.open(directory) },
   );

@@ -6,8 +6,8 @@ import type { Progress } from "../progress.ts";
 import { count } from "../report/chart.ts";
 import type { MeasuredRow, SuiteResult } from "../report/row.ts";
 import { type Column, figuresOf, inMemoryFiguresOf } from "../shapes/figures.ts";
-import { CALLERS, type Operation } from "../shapes/shape-driver.ts";
-import type { FromShapes, Place, ToShapes } from "../shapes/shape-process.ts";
+import { CALLERS, type ShapeOperation } from "../shapes/shape-driver.ts";
+import type { FromShapes, StoreSpec, ToShapes } from "../shapes/shape-process.ts";
 import { SHAPE_NAMES, type ShapeName } from "../shapes/shapes.ts";
 import { temporaryDirectory } from "../temporary-directory.ts";
 import { measureGroups } from "./groups.ts";
@@ -98,15 +98,15 @@ type ShapeProcess = Child<ToShapes, FromShapes>;
 
 async function load(
   resources: AsyncDisposableStack,
-  place: Place,
+  spec: StoreSpec,
   shapes: readonly ShapeName[],
   { rows, progress }: ShapesPlan,
 ): Promise<ShapeProcess> {
   const store: ShapeProcess = new Child("shapes/shape-process.ts");
   resources.defer(() => store.end({ kind: "close" }));
   progress.plan(1);
-  progress.step(`loading the tables: ${place.kind}`);
-  await store.call({ kind: "load", place, shapes, rows });
+  progress.step(`loading the tables: ${spec.kind}`);
+  await store.call({ kind: "load", spec, shapes, rows });
   return store;
 }
 
@@ -125,7 +125,7 @@ function measure(
 function subjectOf(
   where: string,
   store: ShapeProcess,
-  operation: Operation,
+  operation: ShapeOperation,
   shape: ShapeName,
   costs: Map<ShapeName, number[]>,
 ): Subject {
