@@ -6,8 +6,8 @@
  *
  * 1. `ahead`: its first attempt runs the calls that were waiting, and waits for the previous batch to end. It
  *    then runs the calls that have arrived since, so that batches do not shrink, and commits.
- * 2. `in turn`: if the prediction has not held, that attempt fails with a conflict. Later attempts, and all
- *    attempts of a batch that follows no prediction, begin only after the previous batch has ended.
+ * 2. `sequential`: if the prediction has not held, that attempt fails with a conflict. Later attempts, and
+ *    those of a batch that follows no prediction, begin only after the previous batch has ended.
  * 3. `over`: `transact` has returned. After a timeout an attempt may still be running, and must then neither
  *    take calls from the queue nor return any.
  */
@@ -36,7 +36,7 @@ export class BatchRun<C extends BatchedCall> {
   readonly #logs: OutcomeLogs;
   readonly #supply: CallSupply<C>;
   readonly #previous: PreviousBatch | undefined;
-  #stage: "ahead" | "in turn" | "over";
+  #stage: "ahead" | "sequential" | "over";
 
   constructor(calls: C[], logs: OutcomeLogs, supply: CallSupply<C>, previous: PreviousBatch | undefined) {
     this.calls = calls;
@@ -44,7 +44,7 @@ export class BatchRun<C extends BatchedCall> {
     this.#logs = logs;
     this.#supply = supply;
     this.#previous = previous;
-    this.#stage = previous === undefined ? "in turn" : "ahead";
+    this.#stage = previous === undefined ? "sequential" : "ahead";
   }
 
   /** Resolves once the previous batch has ended too. Undefined if this one has committed. */
@@ -68,7 +68,7 @@ export class BatchRun<C extends BatchedCall> {
   }
 
   async #attempt(tx: TransactionContext): Promise<void> {
-    const attempt = await (this.#stage === "ahead" ? this.#runAhead(tx) : this.#runInTurn(tx));
+    const attempt = await (this.#stage === "ahead" ? this.#runAhead(tx) : this.#runSequential(tx));
     if (this.#stage === "over") return;
     attempt.finish();
     const { replies } = attempt;
@@ -82,7 +82,7 @@ export class BatchRun<C extends BatchedCall> {
   async #runAhead(tx: TransactionContext): Promise<BatchAttempt> {
     const { limits, nextTurn } = this.#logs.environment;
     const attempt = new BatchAttempt(tx, this.#logs, this.#previous);
-    this.#stage = "in turn";
+    this.#stage = "sequential";
     await attempt.run(this.calls);
     await this.#previous!.ended;
     // The replies to the previous batch are sent first, and further calls may arrive.
@@ -95,7 +95,7 @@ export class BatchRun<C extends BatchedCall> {
     return attempt;
   }
 
-  async #runInTurn(tx: TransactionContext): Promise<BatchAttempt> {
+  async #runSequential(tx: TransactionContext): Promise<BatchAttempt> {
     const attempt = new BatchAttempt(tx, this.#logs);
     if (this.#previous !== undefined) await this.#previous.ended;
     await attempt.run(this.calls);

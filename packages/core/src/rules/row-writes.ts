@@ -176,7 +176,8 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
 /**
  * Returns whether the row exists.
  *
- * @param open the table or the row's partition, which the caller has opened already
+ * @param open the table or the row's partition. Unlike an insert, which may draw a value first, an update
+ *   can start again if a read of it is missing, so it uses that of a client too.
  */
 export function updateRow(
   write: RowWrite,
