@@ -97,7 +97,7 @@ export function jobsView({ jobs, now, omitted }, query) {
 }
 
 /**
- * @param {import("../data/data-route.ts").AppLogView} view
+ * @param {import("../../app/recent-lines.ts").AppLogView} view
  * @param {URLSearchParams} query
  */
 export function logView({ lines, refusal }, query) {
