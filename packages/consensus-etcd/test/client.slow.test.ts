@@ -135,17 +135,17 @@ describe.runIf(hasEtcd)("the etcd client", () => {
     const [from, to] = ["khonsu/c/log/0/", "khonsu/c/log/0/0000000000000010"].map(base64);
     await etcd.call("/v3/kv/deleterange", { key: from, range_end: to });
     await client.compact(header!.revision + 1n);
-    await etcd.call("/v3/maintenance/defragment", {});
-    const { alarms } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
-    for (const alarm of alarms as object[])
-      await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
-    await expect
-      .poll(() =>
-        log.propose(command("after")).then(
-          () => true,
-          () => false,
-        ),
-      )
-      .toBe(true);
+    // etcd compacts in the background, so an early defragmentation frees nothing and the alarm returns.
+    const resume = async (): Promise<boolean> => {
+      await etcd.call("/v3/maintenance/defragment", {});
+      const { alarms = [] } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
+      for (const alarm of alarms as object[])
+        await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
+      return log.propose(command("after")).then(
+        () => true,
+        () => false,
+      );
+    };
+    await expect.poll(resume).toBe(true);
   });
 });
