@@ -5,7 +5,8 @@ import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
 const shardTrial = testTrial("cluster", "src/shard/tables/rule-guards.test.ts");
-const clusterTrial = testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", "TB-(28|30)");
+const clusterTrial = (name: string) =>
+  testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", name);
 const simulatedTrial = testTrial("cluster", "test/simulated/rules.slow.test.ts");
 
 const mutants: readonly Mutant[] = [
@@ -109,7 +110,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-28-mark-not-raised-at-commit",
-    trial: clusterTrial,
+    trial: clusterTrial("TB-28"),
     description: "An explicit value counts only in the process that has written it.",
     file: core("rules/transaction-sequences.ts"),
     search: "if (!counter.note(cell)) return;",
@@ -131,7 +132,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-30-leader-marks-nothing",
-    trial: clusterTrial,
+    trial: clusterTrial("TB-30"),
     description: "A shard stores null for a column with a default of SQL that a blind write omits.",
     file: cluster("replica/shard-replica.ts"),
     search: "featureVersion >= DEFAULTS_VERSION",
