@@ -124,28 +124,31 @@ describe.runIf(hasEtcd)("the etcd client", () => {
     const application = new Recorder();
     const start_ = { kind: "found", voters: [self] } as const;
     const log = await logs.open(0, application, { self, start: start_, cluster: "c" });
+    let written = 0;
     const fill = async (): Promise<unknown> => {
-      for (let i = 0; i < 100; i++) await log.propose(largeCommand(`filling ${i}`, 1_000_000));
+      for (; written < 100; written++) await log.propose(largeCommand(`filling ${written}`, 1_000_000));
       return undefined;
     };
     const full = await fill().catch((error: unknown) => error);
     expect(full).toMatchObject({ code: "KHONSU_OUTCOME_UNKNOWN", cause: { code: "KHONSU_ETCD_NO_SPACE" } });
 
     const { header } = await client.range({ key });
-    const [from, to] = ["khonsu/c/log/0/", "khonsu/c/log/0/0000000000000010"].map(base64);
+    // etcd notices its size late, so a fast writer gets far beyond the quota. Only the last entries stay.
+    const firstKept = String(written - 10).padStart(16, "0");
+    const [from, to] = ["khonsu/c/log/0/", `khonsu/c/log/0/${firstKept}`].map(base64);
     await etcd.call("/v3/kv/deleterange", { key: from, range_end: to });
     await client.compact(header!.revision + 1n);
-    // etcd compacts in the background, so an early defragmentation frees nothing and the alarm returns.
-    const resume = async (): Promise<boolean> => {
-      await etcd.call("/v3/maintenance/defragment", {});
-      const { alarms = [] } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
-      for (const alarm of alarms as object[])
-        await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
-      return log.propose(command("after")).then(
-        () => true,
-        () => false,
-      );
-    };
-    await expect.poll(resume).toBe(true);
+    await etcd.call("/v3/maintenance/defragment", {});
+    const { alarms } = await etcd.call("/v3/maintenance/alarm", { action: "GET" });
+    for (const alarm of alarms as object[])
+      await etcd.call("/v3/maintenance/alarm", { ...alarm, action: "DEACTIVATE" });
+    await expect
+      .poll(() =>
+        log.propose(command("after")).then(
+          () => true,
+          () => false,
+        ),
+      )
+      .toBe(true);
   });
 });
