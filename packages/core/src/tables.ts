@@ -4,6 +4,17 @@
  * read. The entry point is not meant for applications, and may change in any release.
  */
 
+export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./access/heap-use.ts";
+export { appendedDifference, writtenDifference, writtenKeys } from "./access/own-difference.ts";
+export type { TableAccess } from "./access/table-access.ts";
+export {
+  type ListOptions,
+  type PartitionSummary,
+  type StoredKey,
+  selectionOf,
+  type TableSummary,
+} from "./access/table-listing.ts";
+export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
@@ -22,6 +33,9 @@ export {
   partitionNameOf,
   tableOfKey,
 } from "./partition-key.ts";
+export { routerOf } from "./partitions/partition-router.ts";
+export { joinPartitions, listWithPartitions } from "./partitions/partitioned-values.ts";
+export { type PartitionOpener, SpreadTable } from "./partitions/spread-table.ts";
 export {
   type BatchAccess,
   BatchTable,
@@ -30,27 +44,13 @@ export {
   LOOKUPS_MAX,
   writeRows,
 } from "./row-api/batch-table.ts";
-export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./row-api/heap-use.ts";
 export { checkRow } from "./row-api/keyed-table.ts";
-export { appendedDifference, writtenDifference, writtenKeys } from "./row-api/own-difference.ts";
-export { routerOf } from "./row-api/partition-router.ts";
-export { joinPartitions, listWithPartitions } from "./row-api/partitioned-values.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export {
   type CascadeCount,
   needsRules,
   type RuleKeeper,
 } from "./row-api/rule-keeper.ts";
-export { type PartitionOpener, SpreadTable } from "./row-api/spread-table.ts";
-export type { TableAccess } from "./row-api/table-access.ts";
-export {
-  type ListOptions,
-  type PartitionSummary,
-  type StoredKey,
-  selectionOf,
-  type TableSummary,
-} from "./row-api/table-listing.ts";
-export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./row-api/table-metadata.ts";
 export type { TableSource } from "./row-api/table-source.ts";
 export {
   type LoadOptions,

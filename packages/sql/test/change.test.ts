@@ -2,7 +2,7 @@
 import { rowsOf } from "@khonsu/files/values";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { OpenTable } from "../../core/src/row-api/open-table.ts";
+import { OpenTable } from "../../core/src/store/tables/open-table.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { db, session, run } = await fixture();

@@ -115,7 +115,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "is-5-hidden-row-not-read",
     description: "`ignore` drops a deletion although a range was read without its row.",
-    file: core("row-api/read-back.ts"),
+    file: core("store/tables/read-back.ts"),
     search: "committed !== undefined && ",
     replace: "committed === null && ",
   },

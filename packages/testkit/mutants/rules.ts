@@ -44,7 +44,7 @@ const mutants: readonly Mutant[] = [
     name: "tb-23-embedded-parent-not-certified",
     trial: testTrial("threads", "test/rules.test.ts"),
     description: "An embedded commit does not test what its rules have relied on.",
-    file: core("store/embedded-rules.ts"),
+    file: core("store/tables/embedded-guards.ts"),
     search: "if (isKept(guard, manager.store.find(guard.name))) continue;",
     replace: "if (guard !== undefined || isKept(guard, undefined)) continue;",
   },

@@ -11,7 +11,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "tb-1-storage-not-asked",
     description: "A storage that keeps no definitions is given one.",
-    file: core("row-api/definition-writes.ts"),
+    file: core("store/tables/definition-writes.ts"),
     search: "if (!host.takesDefinitions) {",
     replace: "if (host === undefined) {",
   },

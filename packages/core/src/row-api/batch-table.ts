@@ -3,6 +3,9 @@
  * `tx.table` do, and the same code runs in every kind of store.
  */
 import type { Data, RecordBatch, Schema } from "apache-arrow";
+import { HEAP_BYTES } from "../access/heap-use.ts";
+import type { TableAccess } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
@@ -10,6 +13,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { noteUniqueKeys, ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
 import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
+import { policyOfPartitions, SpreadTable } from "../partitions/spread-table.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { decodeCursor, encodeCursor } from "../table/cursor.ts";
 import {
@@ -31,11 +35,7 @@ import type { Overwritten } from "../transaction/write-watch.ts";
 import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
-import { HEAP_BYTES } from "./heap-use.ts";
 import type { BatchChanges, RuleKeeper } from "./rule-keeper.ts";
-import { policyOfPartitions, SpreadTable } from "./spread-table.ts";
-import type { TableAccess } from "./table-access.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 /**
  * The operations that a store supplies for one table in one transaction. Reads include the transaction's

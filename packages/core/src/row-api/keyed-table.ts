@@ -4,6 +4,8 @@
  * client of a cluster calls them too, and again if a read was missing, so each does all its reads first.
  */
 
+import { HEAP_BYTES } from "../access/heap-use.ts";
+import type { TableAccess, UsableState } from "../access/table-access.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.ts";
@@ -11,6 +13,7 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
 import { KhonsuError } from "../errors.ts";
+import { routerOf } from "../partitions/partition-router.ts";
 import type {
   BoundOf,
   Defaulted,
@@ -41,11 +44,8 @@ import type {
   Selected,
 } from "../transaction/table-api.ts";
 import type { MergeOptions } from "../transaction/transaction-context.ts";
-import { HEAP_BYTES } from "./heap-use.ts";
-import { routerOf } from "./partition-router.ts";
 import { columnsIn } from "./range-query.ts";
 import { isRequired, type RuleKeeper } from "./rule-keeper.ts";
-import type { TableAccess, UsableState } from "./table-access.ts";
 import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 import type { TableSource } from "./table-source.ts";
 

@@ -1,5 +1,6 @@
 /** Turns the options of `page`, `count` and `get` into a range of an index. */
 import { DataType } from "apache-arrow";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { isAscii } from "../engine/cells/cell.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
@@ -15,7 +16,6 @@ import { checkCount } from "../transaction/options.ts";
 import type { PageOptions, RangeOptions, ReadOptions } from "../transaction/table-api.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { isDate } from "../value-kinds.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 type AnyRowType = SomeRowType<object>;
 

@@ -2,6 +2,8 @@
  * How the handles of a transaction reach the folder `rules/`, to which they pass writes of tables with rules.
  */
 import type { Data, Field, RecordBatch } from "apache-arrow";
+import type { TableAccess } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
@@ -12,8 +14,6 @@ import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
-import type { TableAccess } from "./table-access.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 /** @internal */
 export interface BatchChanges {

@@ -1,5 +1,6 @@
 /** Pages, counts and uniqueness checks over the indexes of a table. */
 
+import type { TableAccess } from "../access/table-access.ts";
 import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { bindTable } from "../engine/cell-binding.ts";
 import type { Cells } from "../engine/cells/cell.ts";
@@ -15,7 +16,6 @@ import {
   type QueryBuilder,
   queryBuilder,
 } from "./range-query.ts";
-import type { TableAccess } from "./table-access.ts";
 
 /** @param index "" for the primary key */
 export function pageOf(

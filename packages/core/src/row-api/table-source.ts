@@ -1,11 +1,11 @@
 /** How `KeyedTable` opens the tables of a kind of store, and reaches their rules. */
 import type { RecordBatch, Schema } from "apache-arrow";
+import type { TableAccess, UsableState } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { PartitionLayout } from "../table/partition-layout.ts";
 import type { Define, Wanted } from "../table/table-change.ts";
 import type { RuleKeeper } from "./rule-keeper.ts";
-import type { TableAccess, UsableState } from "./table-access.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 /**
  * The tables of a kind of store. The functions take the transaction, so that it needs no further object.

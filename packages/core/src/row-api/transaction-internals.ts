@@ -5,6 +5,7 @@
  * transactions of the node's. For the same reason they are found by name, and not by class or symbol.
  */
 import type { RecordBatch } from "apache-arrow";
+import type { ListOptions, StoredKey, TableSummary } from "../access/table-listing.ts";
 import type { TableRules } from "../row-codec/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -12,7 +13,6 @@ import type { ScanOptions, TransactionContext, WriteOptions } from "../transacti
 import type { WriteWatch } from "../transaction/write-watch.ts";
 import type { BatchTable } from "./batch-table.ts";
 import type { RuleKeeper } from "./rule-keeper.ts";
-import type { ListOptions, StoredKey, TableSummary } from "./table-listing.ts";
 
 /**
  * No member is optional. A class names those that it lacks in its `implements` clause, so that it does not

@@ -3,6 +3,8 @@
  * a store that certifies rows, but more conflicts. Such a store does not support definitions.
  */
 import type { RecordBatch } from "apache-arrow";
+import type { TableAccess } from "../access/table-access.ts";
+import { metadataOf, rowTypeOf } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { Draft } from "../engine/draft.ts";
 import { HiddenRuns } from "../engine/hidden-runs.ts";
@@ -17,8 +19,6 @@ import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { ScopedState } from "../transaction/transaction-state.ts";
 import { KeyedTable, rowPolicy } from "./keyed-table.ts";
-import type { TableAccess } from "./table-access.ts";
-import { metadataOf, rowTypeOf } from "./table-metadata.ts";
 import type { TableSource } from "./table-source.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;

@@ -1,5 +1,7 @@
 /** The writes of batches under the rules of a table. The caller undoes one that fails. */
 import { type RecordBatch, Schema } from "apache-arrow";
+import { each, type Flow, wait } from "../access/flow.ts";
+import { HEAP_BYTES } from "../access/heap-use.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
@@ -8,14 +10,12 @@ import { keysIn } from "../engine/batch-keys.ts";
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { LOOKUPS_MAX, writeRows } from "../row-api/batch-table.ts";
-import { HEAP_BYTES } from "../row-api/heap-use.ts";
 import type { BatchChanges } from "../row-api/rule-keeper.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertKeyedBy } from "../table/definition.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { cascade, type RowMove } from "./cascades.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
-import { each, type Flow, wait } from "./flow.ts";
 import { CheckedBatches } from "./references.ts";
 import { type RowWrite, storedRow } from "./row-writes.ts";
 import { ALL_ROWS, guardedRows, type RuleStore } from "./rule-store.ts";

@@ -3,14 +3,15 @@
  * levels, so a deep cascade needs no stack. Each level reads all its rows before it writes one, so that
  * parents which exchange their values keep their own children.
  */
+
+import { each, type Flow, wait } from "../access/flow.ts";
+import { HEAP_BYTES } from "../access/heap-use.ts";
 import { isSameKey } from "../arrow/key-value.ts";
 import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
-import { HEAP_BYTES } from "../row-api/heap-use.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
-import { each, type Flow, wait } from "./flow.ts";
 import { childrenOf, type Obligations, referencesTo } from "./references.ts";
 import { policyFor, type RuleStore } from "./rule-store.ts";
 import { type BoundReference, identityOf, isSameValue, type RuledTable, valueIn } from "./ruled-table.ts";

@@ -1,9 +1,9 @@
 /** Fills the columns that new rows omit (TB-20). */
 import { type Data, type RecordBatch, Schema } from "apache-arrow";
+import type { Flow } from "../access/flow.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import type { Cell, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
-import type { Flow } from "./flow.ts";
 import { drawFree } from "./free-values.ts";
 import type { RuleStore } from "./rule-store.ts";
 import type { Filler, RuledTable } from "./ruled-table.ts";

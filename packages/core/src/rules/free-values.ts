@@ -3,12 +3,13 @@
  * so one is taken only after the sequence was set back, in a block that was reserved before the explicit
  * value was written, or beside a client of an earlier release.
  */
+
+import { each, type Flow, wait } from "../access/flow.ts";
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
 import { orderedName } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import { each, type Flow, wait } from "./flow.ts";
 import { largestAfter } from "./largest-values.ts";
 import type { RuleStore } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";

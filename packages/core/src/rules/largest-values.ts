@@ -1,12 +1,12 @@
 /** Finds the largest value of a column that a sequence has to pass (TB-28). */
 import type { RecordBatch } from "apache-arrow";
+import { type Flow, wait } from "../access/flow.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { type Bound, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import { type Flow, wait } from "./flow.ts";
 import { type RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
 import type { IndexPart, RuledTable, SequenceFiller } from "./ruled-table.ts";
 import type { Sequence } from "./sequences.ts";

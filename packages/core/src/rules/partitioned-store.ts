@@ -4,15 +4,16 @@
  * that of any other table, passes through.
  */
 import type { RecordBatch } from "apache-arrow";
+import { each, type Flow, run, wait } from "../access/flow.ts";
+import type { TableAccess } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
 import { checkKey } from "../key.ts";
-import { policyOfPartitions } from "../row-api/spread-table.ts";
-import type { TableAccess } from "../row-api/table-access.ts";
-import type { TableMetadata } from "../row-api/table-metadata.ts";
+import { policyOfPartitions } from "../partitions/spread-table.ts";
 import { checkPartitionColumns } from "../row-codec/partitioning.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
@@ -22,7 +23,6 @@ import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
-import { each, type Flow, run, wait } from "./flow.ts";
 import type { RuleStore } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";
 

@@ -4,15 +4,15 @@
  * the transaction's state at that time, so the order of its writes is free.
  */
 import type { RecordBatch } from "apache-arrow";
+import { each, type Flow } from "../access/flow.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import type { KhonsuError } from "../errors.ts";
 import { LOOKUPS_MAX } from "../row-api/batch-table.ts";
-import type { TableMetadata } from "../row-api/table-metadata.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { firstWith } from "../table/index-range.ts";
 import { andThen } from "../transaction/promise.ts";
-import { each, type Flow } from "./flow.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { type BoundReference, identityOf, isSameValue, RuledTable, valueIn } from "./ruled-table.ts";
 

@@ -1,4 +1,6 @@
 /** Partitions a table, changes its layout, or joins its partitions again (PT-10). */
+
+import { type Flow, wait } from "../access/flow.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { KhonsuError } from "../errors.ts";
@@ -11,7 +13,6 @@ import {
   withCount,
 } from "../row-codec/partitioning.ts";
 import { type AlterOptions, definitionRefusal } from "../table/table-change.ts";
-import { type Flow, wait } from "./flow.ts";
 import { guardedRows, type RuleStore } from "./rule-store.ts";
 
 /**

@@ -1,17 +1,18 @@
 /** The writes of `tx.table` under the rules of a table. Each changes nothing if it fails. */
+
+import { type Flow, run, wait } from "../access/flow.ts";
+import type { TableAccess } from "../access/table-access.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
-import type { TableAccess } from "../row-api/table-access.ts";
 import { checkUnique } from "../row-api/table-ranges.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { cascade } from "./cascades.ts";
-import { type Flow, run, wait } from "./flow.ts";
 import { drawFree, skipTaken, withinRange } from "./free-values.ts";
 import type { Obligations } from "./references.ts";
 import { atomically, type RuleStore } from "./rule-store.ts";

@@ -3,9 +3,10 @@
  * table that is concerned, and its changes carry them whole. The caller undoes a change that fails.
  */
 import { DataType, type Field, Schema } from "apache-arrow";
+import { type Flow, wait } from "../access/flow.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
-import type { TableMetadata } from "../row-api/table-metadata.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { withCount } from "../row-codec/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
@@ -30,7 +31,6 @@ import {
   type Wanted,
 } from "../table/table-change.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
-import { type Flow, wait } from "./flow.ts";
 import { largestOf } from "./largest-values.ts";
 import { referencesTo, verifyRows } from "./references.ts";
 import { alterPartitioning, refuseOtherPartitioning, repartition } from "./repartition.ts";

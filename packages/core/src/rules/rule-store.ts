@@ -2,11 +2,12 @@
  * What the rules need from a transaction of one kind of store. No method applies a rule, or waits in a queue.
  */
 import type { RecordBatch } from "apache-arrow";
+import { type Flow, wait } from "../access/flow.ts";
+import type { HeapGuard } from "../access/heap-use.ts";
+import type { TableAccess } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import type { Savepoints } from "../engine/row-buffer.ts";
-import type { HeapGuard } from "../row-api/heap-use.ts";
-import type { TableAccess } from "../row-api/table-access.ts";
-import type { TableMetadata } from "../row-api/table-metadata.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST } from "../table/index-range.ts";
 import type { TableChange } from "../table/table-change.ts";
@@ -15,7 +16,6 @@ import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import type { UndoableWrites } from "../transaction/transaction-state.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
-import { type Flow, wait } from "./flow.ts";
 import { RuledTable, type SequenceFiller } from "./ruled-table.ts";
 
 /** The sequences as one transaction uses them. @internal */

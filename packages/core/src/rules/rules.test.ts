@@ -13,8 +13,8 @@ import {
   type TableOptions,
   withDefault,
 } from "../index.ts";
-import { OpenTable } from "../row-api/open-table.ts";
 import { internalsOf } from "../row-api/transaction-internals.ts";
+import { OpenTable } from "../store/tables/open-table.ts";
 import { decodeDefinition, encodeDefinition } from "../table/definition.ts";
 
 type Condition = NonNullable<TableOptions["checks"]>[string];

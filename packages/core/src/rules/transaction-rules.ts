@@ -4,6 +4,8 @@
  * object.
  */
 import type { Data, RecordBatch } from "apache-arrow";
+import { type Flow, run, wait } from "../access/flow.ts";
+import type { TableAccess } from "../access/table-access.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
@@ -11,7 +13,6 @@ import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { tableOfKey } from "../partition-key.ts";
 import type { BatchChanges, CascadeCount, RuleKeeper } from "../row-api/rule-keeper.ts";
-import type { TableAccess } from "../row-api/table-access.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
@@ -20,7 +21,6 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
 import { CascadeCounts } from "./cascade-counts.ts";
 import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
-import { type Flow, run, wait } from "./flow.ts";
 import { drawFree, skipTaken } from "./free-values.ts";
 import { largestIn, largestStored } from "./largest-values.ts";
 import { PartitionedStore, type StoredTables } from "./partitioned-store.ts";

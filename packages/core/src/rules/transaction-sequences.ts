@@ -4,11 +4,11 @@
  * values the transaction writes, and no part of the transaction, so writers do not conflict over it.
  */
 import type { RecordBatch } from "apache-arrow";
+import { type Flow, run, wait } from "../access/flow.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { internalsOf } from "../row-api/transaction-internals.ts";
 import { SEQUENCES } from "../system-tables.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
-import { type Flow, run, wait } from "./flow.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
 import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";

@@ -1,5 +1,6 @@
 /** Drops, empties, replaces, restores and renames tables that have rules or get them (TB-26, TB-27). */
 import type { RecordBatch } from "apache-arrow";
+import { type Flow, wait } from "../access/flow.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
@@ -10,7 +11,6 @@ import type { TableDefinition } from "../table/definition.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
-import { type Flow, wait } from "./flow.ts";
 import { largestIn, largestOf, largestStored } from "./largest-values.ts";
 import type { PartitionedStore } from "./partitioned-store.ts";
 import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";

@@ -37,13 +37,13 @@ import {
 import type { Watch, WatchOptions } from "../watch/watcher.ts";
 import { historyLimitsOf } from "./commit-history.ts";
 import { StoreContention } from "./contention.ts";
-import { certifyRules, EmbeddedRuleStore } from "./embedded-rules.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
 import { type LoadedStore, loadStore } from "./load-store.ts";
 import type { LeakReport, OpenOptions } from "./open-options.ts";
 import { Publication } from "./publication.ts";
 import { CommitCounters, type Stats } from "./stats.ts";
+import { certifyRules, EmbeddedRuleStore } from "./tables/embedded-guards.ts";
 import { Transaction } from "./transaction.ts";
 
 const NO_OPTIONS: TransactOptions = {};

@@ -3,10 +3,10 @@
  * the rollback. Each store's class extends it with reads, writes and the commit.
  */
 
+import { describeTable, metadataOf } from "../access/table-metadata.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteSet } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
-import { describeTable, metadataOf } from "../row-api/table-metadata.ts";
 import { keepsNoDefinitions, wholeTable } from "../row-api/whole-table.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";

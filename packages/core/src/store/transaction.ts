@@ -4,6 +4,8 @@
  */
 
 import type { RecordBatch, Table } from "apache-arrow";
+import { type ListOptions, type StoredKey, selectionOf, type TableSummary } from "../access/table-listing.ts";
+import { describeTable } from "../access/table-metadata.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { Table as KeyedValue } from "../engine/table.ts";
 import {
@@ -16,28 +18,10 @@ import {
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey, checkTableKey } from "../key.ts";
 import { tableOfKey } from "../partition-key.ts";
-import { append, upsert } from "../row-api/added-rows.ts";
+import { listWithPartitions } from "../partitions/partitioned-values.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
-import { changeDefinition } from "../row-api/definition-writes.ts";
-import {
-  ownLayout,
-  readRows,
-  rulesOf,
-  spreadTable,
-  withPartitionRows,
-} from "../row-api/embedded-partitions.ts";
-import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "../row-api/embedded-tables.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
-import { OpenTable } from "../row-api/open-table.ts";
-import { listWithPartitions } from "../row-api/partitioned-values.ts";
 import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
-import {
-  type ListOptions,
-  type StoredKey,
-  selectionOf,
-  type TableSummary,
-} from "../row-api/table-listing.ts";
-import { describeTable } from "../row-api/table-metadata.ts";
 import type { TransactionInternals } from "../row-api/transaction-internals.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
@@ -79,7 +63,18 @@ import type {
 } from "../transaction/transaction-context.ts";
 import type { TransactionState } from "../transaction/transaction-state.ts";
 import { ensure, put, stepsOf } from "../transaction/writes.ts";
-import { replaceTable } from "./embedded-rules.ts";
+import { append, upsert } from "./tables/added-rows.ts";
+import { changeDefinition } from "./tables/definition-writes.ts";
+import { replaceTable } from "./tables/embedded-guards.ts";
+import {
+  ownLayout,
+  readRows,
+  rulesOf,
+  spreadTable,
+  withPartitionRows,
+} from "./tables/embedded-partitions.ts";
+import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "./tables/embedded-tables.ts";
+import { OpenTable } from "./tables/open-table.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
 
 export class Transaction

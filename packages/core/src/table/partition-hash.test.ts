@@ -2,7 +2,7 @@
 import { Dictionary, Int8, Int32, Int64, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { partitionKey, partitionNameOf } from "../partition-key.ts";
-import { routerOf } from "../row-api/partition-router.ts";
+import { routerOf } from "../partitions/partition-router.ts";
 import type { Column } from "../row-codec/column-types.ts";
 import { rowType, type SomeRowType } from "../row-codec/row-type.ts";
 import { decodeDefinition, encodeDefinition } from "./definition.ts";

@@ -1,13 +1,13 @@
 /** Adds changes to a table's definition to the write set of an embedded transaction (TB-1). */
 
-import { planOf } from "../engine/draft.ts";
-import type { Table } from "../engine/table.ts";
-import { KhonsuError } from "../errors.ts";
-import { changesNullability, type TableChange } from "../table/table-change.ts";
-import { MergeOperation } from "../transaction/merge-operation.ts";
-import { definingValue, noteRefusal, readTableDefinition } from "../transaction/reads.ts";
-import type { TransactionState } from "../transaction/transaction-state.ts";
-import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { planOf } from "../../engine/draft.ts";
+import type { Table } from "../../engine/table.ts";
+import { KhonsuError } from "../../errors.ts";
+import { changesNullability, type TableChange } from "../../table/table-change.ts";
+import { MergeOperation } from "../../transaction/merge-operation.ts";
+import { definingValue, noteRefusal, readTableDefinition } from "../../transaction/reads.ts";
+import type { TransactionState } from "../../transaction/transaction-state.ts";
+import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
 
 /**
  * @throws KhonsuError as `planTableChange`; `KHONSU_STORAGE_FORMAT` if the storage does not support

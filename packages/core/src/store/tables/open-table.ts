@@ -7,39 +7,44 @@
  */
 
 import type { Schema } from "apache-arrow";
-import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
-import { type HiddenRuns, hiddenRunsIn } from "../engine/hidden-runs.ts";
-import type { RowIndex } from "../engine/indexes/row-index.ts";
-import { countRows, selectRows } from "../engine/range-scan.ts";
-import { type Baselines, type PendingRow, RowBuffer } from "../engine/row-buffer.ts";
-import { isTableBy, Table } from "../engine/table.ts";
-import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../engine/table-reader.ts";
-import { TableReads } from "../engine/table-reads.ts";
-import { tableBy, type Value } from "../engine/value.ts";
-import { appended } from "../isolation/growing-list.ts";
-import type { DeferredRead } from "../isolation/open-transactions.ts";
-import type { Version } from "../isolation/version-chain.ts";
-import { WriteEntry } from "../isolation/write-set.ts";
-import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
-import { keyMismatch } from "../table/definition.ts";
-import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
-import { hasUncertainBaselines, noteRowRead, noteRowWrite, readTimesOf } from "../transaction/baselines.ts";
-import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
-import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
+import type { TableAccess } from "../../access/table-access.ts";
+import { emptyBatchOf } from "../../arrow/batch-of-columns.ts";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import { type HiddenRuns, hiddenRunsIn } from "../../engine/hidden-runs.ts";
+import type { RowIndex } from "../../engine/indexes/row-index.ts";
+import { countRows, selectRows } from "../../engine/range-scan.ts";
+import { type Baselines, type PendingRow, RowBuffer } from "../../engine/row-buffer.ts";
+import { isTableBy, Table } from "../../engine/table.ts";
+import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../../engine/table-reader.ts";
+import { TableReads } from "../../engine/table-reads.ts";
+import { tableBy, type Value } from "../../engine/value.ts";
+import { appended } from "../../isolation/growing-list.ts";
+import type { DeferredRead } from "../../isolation/open-transactions.ts";
+import type { Version } from "../../isolation/version-chain.ts";
+import { WriteEntry } from "../../isolation/write-set.ts";
+import { columnsOfKey, isSameKeyName } from "../../row-codec/composite-key.ts";
+import type { SomeRowType } from "../../row-codec/row-type.ts";
+import { keyMismatch } from "../../table/definition.ts";
+import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../../table/index-range.ts";
+import {
+  hasUncertainBaselines,
+  noteRowRead,
+  noteRowWrite,
+  readTimesOf,
+} from "../../transaction/baselines.ts";
+import type { ConflictPolicy, Entry } from "../../transaction/conflict-policy.ts";
+import { MergeOperation, OwnValue } from "../../transaction/merge-operation.ts";
 import {
   definingValue,
   noteDefinitionRead,
   noteRefusal,
   readCommitted,
   tableReadsOf,
-} from "../transaction/reads.ts";
-import { conflictingRows, pastReplacements } from "../transaction/replaced-rows.ts";
-import { BufferedRows, type TransactionState } from "../transaction/transaction-state.ts";
-import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+} from "../../transaction/reads.ts";
+import { conflictingRows, pastReplacements } from "../../transaction/replaced-rows.ts";
+import { BufferedRows, type TransactionState } from "../../transaction/transaction-state.ts";
+import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
 import { markReadBack } from "./read-back.ts";
-import type { TableAccess } from "./table-access.ts";
 
 export class OpenTable implements TableAccess, TableReader, DeferredRead {
   declare table: Table;

@@ -2,10 +2,10 @@
  * IS-5: a read of a range also depends on the transaction's own changes that it does not return: those that
  * it counts, and those that hide a committed row. `ignore` must not drop them afterwards.
  */
-import { HiddenRuns } from "../engine/hidden-runs.ts";
-import { selectRows } from "../engine/range-scan.ts";
-import { cellsOf, completeRow, keyOf, type TableReader } from "../engine/table-reader.ts";
-import type { IndexRange } from "../table/index-range.ts";
+import { HiddenRuns } from "../../engine/hidden-runs.ts";
+import { selectRows } from "../../engine/range-scan.ts";
+import { cellsOf, completeRow, keyOf, type TableReader } from "../../engine/table-reader.ts";
+import type { IndexRange } from "../../table/index-range.ts";
 
 /** Up to this many changes are compared with each range. */
 const COMPARED_ROWS_MAX = 64;

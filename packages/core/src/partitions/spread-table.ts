@@ -2,6 +2,10 @@
  * A partitioned table as one `TableAccess`, for an operation that may concern several partitions. Its own
  * table has no rows, so it gives each row that it finds as cells.
  */
+
+import type { HeapGuard } from "../access/heap-use.ts";
+import type { TableAccess } from "../access/table-access.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
 import type { PendingRow } from "../engine/row-buffer.ts";
@@ -14,9 +18,6 @@ import type { PartitionFilter, PartitionLayout } from "../table/partition-layout
 import { comparePrefixes } from "../table/sort-value.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
 import { emptyTable } from "../values/client-rows.ts";
-import type { HeapGuard } from "./heap-use.ts";
-import type { TableAccess } from "./table-access.ts";
-import type { TableMetadata } from "./table-metadata.ts";
 
 /** How a kind of store reaches the partitions of a table. @internal */
 export interface PartitionOpener {

@@ -1,14 +1,26 @@
-import { RowBuffer } from "../engine/row-buffer.ts";
-import { Table } from "../engine/table.ts";
-import { differenceAfter, positionsOfRows, type TableDifference } from "../engine/table-difference.ts";
-import { batchOfFound } from "../engine/table-reader.ts";
-import { batchesOfContents, batchOfContents, contentsOf, definitionOf, type Value } from "../engine/value.ts";
-import { keyNameAfter } from "../row-codec/composite-key.ts";
-import type { Row } from "../row-codec/row-codec.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
-import { continueHistory } from "../table/change-history.ts";
-import { missingPartition } from "../table/partition-layout.ts";
-import type { MergeOperation } from "../transaction/merge-operation.ts";
+import { appendedDifference, writtenDifference, writtenKeys } from "../../access/own-difference.ts";
+import type { TableAccess } from "../../access/table-access.ts";
+import { rowTypeOf, type TableMetadata } from "../../access/table-metadata.ts";
+import { RowBuffer } from "../../engine/row-buffer.ts";
+import { Table } from "../../engine/table.ts";
+import { differenceAfter, positionsOfRows, type TableDifference } from "../../engine/table-difference.ts";
+import { batchOfFound } from "../../engine/table-reader.ts";
+import {
+  batchesOfContents,
+  batchOfContents,
+  contentsOf,
+  definitionOf,
+  type Value,
+} from "../../engine/value.ts";
+import { type BatchAccess, writeRows } from "../../row-api/batch-table.ts";
+import { rowPolicy } from "../../row-api/keyed-table.ts";
+import type { TableSource } from "../../row-api/table-source.ts";
+import { keyNameAfter } from "../../row-codec/composite-key.ts";
+import type { Row } from "../../row-codec/row-codec.ts";
+import type { SomeRowType } from "../../row-codec/row-type.ts";
+import { continueHistory } from "../../table/change-history.ts";
+import { missingPartition } from "../../table/partition-layout.ts";
+import type { MergeOperation } from "../../transaction/merge-operation.ts";
 import {
   definingValue,
   noteDefinitionRead,
@@ -17,19 +29,13 @@ import {
   readCommitted,
   readContents,
   timestampOf,
-} from "../transaction/reads.ts";
-import type { TransactionState } from "../transaction/transaction-state.ts";
-import { startOf, stepsOf } from "../transaction/writes.ts";
-import { differenceSince, type TableVersion } from "../values/table-difference.ts";
-import { type BatchAccess, writeRows } from "./batch-table.ts";
+} from "../../transaction/reads.ts";
+import type { TransactionState } from "../../transaction/transaction-state.ts";
+import { startOf, stepsOf } from "../../transaction/writes.ts";
+import { differenceSince, type TableVersion } from "../../values/table-difference.ts";
 import { changeDefinition } from "./definition-writes.ts";
 import { ownLayout, readRows, rulesOf, spreadTable } from "./embedded-partitions.ts";
-import { rowPolicy } from "./keyed-table.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
-import { appendedDifference, writtenDifference, writtenKeys } from "./own-difference.ts";
-import type { TableAccess } from "./table-access.ts";
-import { rowTypeOf, type TableMetadata } from "./table-metadata.ts";
-import type { TableSource } from "./table-source.ts";
 
 export const EMBEDDED_TABLES: TableSource<TransactionState> = {
   open: OpenTable.of,

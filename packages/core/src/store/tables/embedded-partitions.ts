@@ -1,14 +1,14 @@
 /** The partitioned tables of an embedded transaction, which finds each layout in the table's marker. */
-import { Table } from "../engine/table.ts";
-import { batchesOfContents, type Contents, definitionOf } from "../engine/value.ts";
-import type { PlainValue } from "../table/chunked-value.ts";
-import { layoutOf, missingPartition, type PartitionLayout } from "../table/partition-layout.ts";
-import { definingValue, noteRefusal, readContents } from "../transaction/reads.ts";
-import type { TransactionState } from "../transaction/transaction-state.ts";
+import { Table } from "../../engine/table.ts";
+import { batchesOfContents, type Contents, definitionOf } from "../../engine/value.ts";
+import { joinPartitions } from "../../partitions/partitioned-values.ts";
+import { type PartitionOpener, SpreadTable } from "../../partitions/spread-table.ts";
+import type { RuleKeeper } from "../../row-api/rule-keeper.ts";
+import type { PlainValue } from "../../table/chunked-value.ts";
+import { layoutOf, missingPartition, type PartitionLayout } from "../../table/partition-layout.ts";
+import { definingValue, noteRefusal, readContents } from "../../transaction/reads.ts";
+import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { OpenTable } from "./open-table.ts";
-import { joinPartitions } from "./partitioned-values.ts";
-import type { RuleKeeper } from "./rule-keeper.ts";
-import { type PartitionOpener, SpreadTable } from "./spread-table.ts";
 
 /** Its methods return no promises. */
 export function rulesOf(state: TransactionState): RuleKeeper {

@@ -1,10 +1,10 @@
 /** Presents the values and summaries of partitions as those of their table. */
 import type { RecordBatch } from "apache-arrow";
+import type { ListOptions, TableSummary } from "../access/table-listing.ts";
 import { PARTITION_PREFIX } from "../partition-key.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import { fromChunks, type StoredValue } from "../values/stored-value.ts";
-import type { ListOptions, TableSummary } from "./table-listing.ts";
 
 /** @param batches those of all partitions, in turn @internal */
 export function joinPartitions(batches: readonly RecordBatch[]): StoredValue {

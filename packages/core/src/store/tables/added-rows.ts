@@ -1,20 +1,20 @@
 /** `append` and `upsert` in an embedded store. Few rows become row changes, and many stay a batch. */
 import type { RecordBatch } from "apache-arrow";
-import { checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { bufferOf, Draft } from "../engine/draft.ts";
-import { countRows } from "../engine/range-scan.ts";
-import { RowBuffer } from "../engine/row-buffer.ts";
-import { isTableBy, Table } from "../engine/table.ts";
-import { definitionOf, NEWEST } from "../engine/value.ts";
-import { isKhonsuError } from "../errors.ts";
-import { columnsOfKey, isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { keyMismatch } from "../table/definition.ts";
-import { FIRST, LAST } from "../table/index-range.ts";
-import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
-import { MergeOperation, OwnValue } from "../transaction/merge-operation.ts";
-import { definingValue } from "../transaction/reads.ts";
-import type { TransactionState } from "../transaction/transaction-state.ts";
-import { continueWrite, startOf, stepsOf } from "../transaction/writes.ts";
+import { checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../../engine/batch-rows.ts";
+import { bufferOf, Draft } from "../../engine/draft.ts";
+import { countRows } from "../../engine/range-scan.ts";
+import { RowBuffer } from "../../engine/row-buffer.ts";
+import { isTableBy, Table } from "../../engine/table.ts";
+import { definitionOf, NEWEST } from "../../engine/value.ts";
+import { isKhonsuError } from "../../errors.ts";
+import { columnsOfKey, isInferredKey, ownKeyOf } from "../../row-codec/composite-key.ts";
+import { keyMismatch } from "../../table/definition.ts";
+import { FIRST, LAST } from "../../table/index-range.ts";
+import type { ConflictPolicy } from "../../transaction/conflict-policy.ts";
+import { MergeOperation, OwnValue } from "../../transaction/merge-operation.ts";
+import { definingValue } from "../../transaction/reads.ts";
+import type { TransactionState } from "../../transaction/transaction-state.ts";
+import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
 import { OpenTable, workingKeyOf } from "./open-table.ts";
 
 export function append(
