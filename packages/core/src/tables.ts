@@ -6,7 +6,8 @@
 
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./access/heap-use.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./access/own-difference.ts";
-export type { TableAccess } from "./access/table-access.ts";
+export { LOOKUPS_MAX, type TableAccess } from "./access/table-access.ts";
+export { ALL_ROWS, type IndexedTable, type TableGuards } from "./access/table-guards.ts";
 export {
   type ListOptions,
   type PartitionSummary,
@@ -15,6 +16,7 @@ export {
   type TableSummary,
 } from "./access/table-listing.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
+export { openDeclared, type TableStore } from "./access/table-store.ts";
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
@@ -33,25 +35,12 @@ export {
   partitionNameOf,
   tableOfKey,
 } from "./partition-key.ts";
-export { routerOf } from "./partitions/partition-router.ts";
+export { keysToRead } from "./partitions/partition-keys.ts";
 export { joinPartitions, listWithPartitions } from "./partitions/partitioned-values.ts";
-export { type PartitionOpener, SpreadTable } from "./partitions/spread-table.ts";
-export {
-  type BatchAccess,
-  BatchTable,
-  eachKey,
-  keyIndexOf,
-  LOOKUPS_MAX,
-  writeRows,
-} from "./row-api/batch-table.ts";
-export { checkRow } from "./row-api/keyed-table.ts";
+export { writeRows } from "./partitions/write-rows.ts";
+export { type BatchAccess, BatchTable, eachKey, type FindRows, keyIndexOf } from "./row-api/batch-table.ts";
+export { checkRow, type HandleStore } from "./row-api/keyed-table.ts";
 export { columnsIn } from "./row-api/range-query.ts";
-export {
-  type CascadeCount,
-  needsRules,
-  type RuleKeeper,
-} from "./row-api/rule-keeper.ts";
-export type { TableSource } from "./row-api/table-source.ts";
 export {
   type LoadOptions,
   loadRows,
@@ -61,7 +50,12 @@ export {
   type UploadingStore,
   versionOfValue,
 } from "./row-api/table-transfer.ts";
-export { internalsOf, type TransactionInternals, verifyReferences } from "./row-api/transaction-internals.ts";
+export {
+  aboveStored,
+  internalsOf,
+  type TransactionInternals,
+  verifyReferences,
+} from "./row-api/transaction-internals.ts";
 export {
   columnsOfKey,
   isInferredKey,
@@ -92,12 +86,12 @@ export {
   withReferringColumns,
 } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
+export type { CascadeCount } from "./rules/cascade-counts.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
 export { LargestValues } from "./rules/largest-values.ts";
-export type { StoredTables } from "./rules/partitioned-store.ts";
+export { needsRules } from "./rules/needs-rules.ts";
 export { CheckedBatches } from "./rules/references.ts";
-export { ALL_ROWS, type RuleStore } from "./rules/rule-store.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
 export { carryMarks, restoreMarks } from "./rules/sequence-marks.ts";
 export { type OwnCommit, Sequences } from "./rules/sequences.ts";

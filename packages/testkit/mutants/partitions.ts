@@ -34,7 +34,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "pt-2-marker-changed-alone",
     description: "A change of the definition reaches only the marker.",
-    file: core("rules/partitioned-store.ts"),
+    file: core("partitions/partitioned-store.ts"),
     search: "this.#inEach(layout, [name, ...layout.keys], (key)",
     replace: "this.#inEach(layout, [name], (key)",
   },
@@ -42,15 +42,15 @@ const mutants: readonly Mutant[] = [
     name: "pt-2-old-partitions-kept",
     trial: simTrial,
     description: "A conversion leaves the old partitions behind.",
-    file: core("rules/partitioned-store.ts"),
-    search: "for (const key of dropped) yield* wait(stored.put(key, undefined, ofPartitions));",
+    file: core("partitions/partitioned-store.ts"),
+    search: "for (const key of dropped) stored.put(key, undefined, ofPartitions);",
     replace: "",
   },
   {
     name: "pt-3-rules-read-marker",
     trial: shardsTrial,
     description: "The rules take the definition from the marker, and guard it.",
-    file: core("rules/partitioned-store.ts"),
+    file: core("partitions/partitioned-store.ts"),
     search: "const key = layout && stored.nearby(layout);",
     replace: "const key = undefined;",
   },
@@ -134,7 +134,7 @@ const mutants: readonly Mutant[] = [
   {
     name: "pt-9-resolver-accepted",
     description: "A resolver function is called for each partition.",
-    file: core("rules/partitioned-store.ts"),
+    file: core("partitions/partitioned-store.ts"),
     search: 'if (typeof onConflict === "function") throw',
     replace: "if (onConflict === undefined) throw",
   },
@@ -164,9 +164,9 @@ const mutants: readonly Mutant[] = [
   {
     name: "pt-12-search-not-guarded",
     description: "A search for children guards only the first partition.",
-    file: core("rules/partitioned-store.ts"),
-    search: "return this.#inEach(layout, keys, (key) => stored.guardRange(key, range));",
-    replace: "return this.#inEach(layout, keys.slice(0, 1), (key) => stored.guardRange(key, range));",
+    file: core("partitions/partitioned-store.ts"),
+    search: "return this.#inEach(layout, keys, (key) => guards.guardRange(key, range));",
+    replace: "return this.#inEach(layout, keys.slice(0, 1), (key) => guards.guardRange(key, range));",
   },
 ];
 

@@ -170,6 +170,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   prefetch: PrefetchedReads | undefined = undefined;
   /** The tables that `local-table.ts` has opened. They keep their versions in memory until the body ends. */
   localTables: Map<string, object> | undefined = undefined;
+  /** The `TableOperation` whose step is running at this moment. Steps are synchronous. */
+  runningOperation: object | undefined = undefined;
   /** Undefined until it begins to commit. */
   commitAttempt: CommitProgress | undefined = undefined;
   /** The commit whose result it reads before that is decided (TX-70). */

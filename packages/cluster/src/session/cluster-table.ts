@@ -29,7 +29,6 @@ import {
   columnsIn,
   emptyTable,
   type IfUnknown,
-  routerOf,
   rowTypeOf,
   type SomeRowType,
 } from "@khonsu/core/tables";
@@ -37,11 +36,10 @@ import type { RowPolicy } from "@khonsu/core/transactions";
 import type { ClusterState } from "./cluster-state.ts";
 import { metadataOfTable } from "./partitions/table-metadata.ts";
 import { rowOfTable } from "./partitions/table-values.ts";
+import { ClusterTables, NOT_LOCAL } from "./tables/cluster-tables.ts";
 import { copyOf, storedKey, storedRow } from "./tables/copy-arguments.ts";
-import { awaitLocalSnapshot, localHandle } from "./tables/local-table.ts";
 import { awaitDefinition } from "./tables/shard-table.ts";
 import { MissingRead, TableOperation } from "./tables/table-operation.ts";
-import { SHARD_TABLES } from "./tables/table-source.ts";
 import { isByRow, lastRowsOf } from "./write-intent.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
@@ -101,9 +99,6 @@ type Method<A, T> = (table: AnyTable, given: A, operation: TableOperation) => T;
 /** Copies the arguments of a method as those for `type.storedType`. */
 type ToStored<A> = (type: SomeRowType | undefined, given: A) => A;
 
-/** The only method that needs the whole value. */
-const allRows: Method<undefined, Iterable<Row>> = (table) => table.rows();
-
 const storedWholeRow: ToStored<Row> = (type, row) => storedRow(type, row, true);
 
 export class ClusterTable<
@@ -115,6 +110,7 @@ export class ClusterTable<
 > implements RowTableContext<R, K, Key, I, X>
 {
   readonly #state: ClusterState;
+  readonly #tables: ClusterTables;
   readonly #scope: number;
   readonly #name: string;
   /** Undefined if the table's own columns are used. Then each operation has to read them first. */
@@ -130,6 +126,7 @@ export class ClusterTable<
     policy: RowPolicy,
   ) {
     this.#state = state;
+    this.#tables = new ClusterTables(state);
     this.#scope = scope;
     this.#name = name;
     this.#type = type as SomeRowType | undefined;
@@ -148,27 +145,17 @@ export class ClusterTable<
     key: Key,
     options?: ReadOptions<C>,
   ): Promise<Selected<R, NoInfer<C>> | undefined> {
+    const [state, type] = [this.#state, this.#type];
     try {
-      const local = this.#idleHandle(key);
-      if (local !== undefined) return Promise.resolve(local.get(key, options as ReadOptions) as never);
+      if (type !== undefined && state.operations.isIdle) {
+        state.checkUsable(this.#scope);
+        const row = this.#tables.useLocally(() => this.#handle(type).get(key, options as ReadOptions));
+        if (row !== NOT_LOCAL) return Promise.resolve(row as never);
+      }
     } catch (error) {
-      return silence(Promise.reject(this.#state.tables.noteRefusal(this.#name, error)));
+      return silence(Promise.reject(state.tables.noteRefusal(this.#name, error)));
     }
     return silence(this.#get(key, options) as Promise<Selected<R, C> | undefined>);
-  }
-
-  /** The handle of a table or partition in this process, unless earlier operations have to finish first. */
-  #idleHandle(key: Key): AnyTable | undefined {
-    const [state, type] = [this.#state, this.#type];
-    if (type === undefined || !state.operations.isIdle) return undefined;
-    state.checkUsable(this.#scope);
-    const layout = state.layoutOf(this.#name, type.partitioning);
-    if (layout === undefined) return localHandle(state, this.#name, type, this.#policy);
-    const number = routerOf(layout, type).ofKey(key);
-    if (number === undefined && !layout.isCopied) return undefined;
-    const partition = state.layouts.partition(layout, number);
-    const handle = localHandle(state, partition, type, this.#policy);
-    return handle && state.layouts.mayFit(layout, partition) ? handle : undefined;
   }
 
   async #get(key: Key, options: AnyReadOptions): Promise<Row | undefined> {
@@ -203,7 +190,7 @@ export class ClusterTable<
    * ```
    */
   rows(): Promise<Iterable<R>> {
-    return this.#read(allRows, undefined) as Promise<Iterable<R>>;
+    return this.#read((table) => table.rows(), undefined) as Promise<Iterable<R>>;
   }
 
   /**
@@ -382,7 +369,7 @@ export class ClusterTable<
     let first: MissingRead | undefined;
     if (operations.isIdle) {
       const result = operation.attempt(() => this.#attempt(operation, this.#type, method, given));
-      // The rules may continue after the method has returned.
+      // The rules, and a read of all rows, may continue after the method has returned.
       if (result instanceof Promise)
         return operations.modify(
           () => result as Promise<T>,
@@ -405,13 +392,7 @@ export class ClusterTable<
     given: A,
   ): T {
     try {
-      const mayBeLocal =
-        type !== undefined &&
-        (method as unknown) !== allRows &&
-        this.#state.layoutOf(this.#name, type.partitioning) === undefined;
-      if (mayBeLocal) awaitLocalSnapshot(this.#state, this.#name);
-      const local = mayBeLocal ? localHandle(this.#state, this.#name, type, this.#policy) : undefined;
-      return method(local ?? this.#handleFor(operation, type), given, operation);
+      return method(this.#handle(type ?? this.#storedType(operation)), given, operation);
     } catch (error) {
       if (error instanceof MissingRead) throw error;
       const { isolation, tables } = this.#state;
@@ -425,11 +406,15 @@ export class ClusterTable<
     }
   }
 
-  #handleFor(operation: TableOperation, given: SomeRowType | undefined): AnyTable {
-    const [name, policy] = [this.#name, this.#policy];
-    const metadata = () => operation.awaited("metadata", () => metadataOfTable(this.#state, name));
-    const type = (given ?? rowTypeOf(name, metadata(), policy.keyColumn)) as SomeRowType<Row>;
-    return new KeyedTable(SHARD_TABLES, operation, this.#scope, name, type, policy);
+  #storedType(operation: TableOperation): SomeRowType {
+    const metadata = operation.awaited("metadata", () => metadataOfTable(this.#state, this.#name));
+    return rowTypeOf(this.#name, metadata, this.#policy.keyColumn) as SomeRowType;
+  }
+
+  /** It serves one attempt, since the tables that it has opened belong to that attempt. */
+  #handle(type: SomeRowType): AnyTable {
+    const tables = this.#tables;
+    return new KeyedTable(tables, tables, this.#scope, this.#name, type as SomeRowType<Row>, this.#policy);
   }
 
   /** Operations that wait in the queue still fetch their rows in parallel. */

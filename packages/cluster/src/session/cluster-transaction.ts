@@ -64,6 +64,7 @@ import { isPresent } from "./read-log.ts";
 import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
+import { ClusterTables } from "./tables/cluster-tables.ts";
 import { describeOwnTable } from "./tables/describe-table.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { ownMetadata } from "./tables/own-metadata.ts";
@@ -526,7 +527,7 @@ export class ClusterTransaction
     const state = this.#state;
     state.checkUsable(this.#scope);
     checkKey(key);
-    return new BatchTable(this, key, shardBatches(state, this.#scope, key));
+    return new BatchTable(this, key, new ClusterTables(state), shardBatches(state, this.#scope, key));
   }
 
   #changeDefinition(key: string, changeOf: () => DefinitionChange): Promise<void> {

@@ -4,8 +4,15 @@
  */
 
 import { isKhonsuError, type Runtime, type TransactionOptions } from "@khonsu/core";
+import { memoize } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { type OwnCommit, TransactionRules } from "@khonsu/core/tables";
+import {
+  aboveStored,
+  type OwnCommit,
+  Sequences,
+  TransactionRules,
+  TransactionSequences,
+} from "@khonsu/core/tables";
 import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import type { MemoryEstimate, ReadTime } from "../ports/messages.ts";
@@ -19,12 +26,16 @@ import { commitWrites } from "./commit/commit-writes.ts";
 import { commitReadOnly } from "./commit/validate-reads.ts";
 import { readNothing } from "./empty-read.ts";
 import { shardsWithKeys } from "./parts.ts";
-import { ClusterRuleStore } from "./rules/cluster-rules.ts";
+import { ClusterGuards } from "./rules/cluster-guards.ts";
 import type { Transact } from "./rules/ruled-upload.ts";
 import { SeenTimes } from "./seen-times.ts";
 import { isWithinCertified } from "./snapshots/certified-reads.ts";
 import { TransactionStart } from "./snapshots/transaction-start.ts";
+import { ClusterTables } from "./tables/cluster-tables.ts";
 import { type KnownTables, knownTablesOf } from "./tables/known-tables.ts";
+
+/** The sessions of a client or of a node share their blocks. */
+const sequencesOf = memoize((_: ShardAccess) => new Sequences(true));
 
 /** Whether a remote client has a connection to any node. */
 export interface ConnectionState {
@@ -118,7 +129,9 @@ export class SessionHost implements ClusterHost {
   }
 
   newRules(state: ClusterState): TransactionRules {
-    return new TransactionRules(new ClusterRuleStore(state, this.#reserve));
+    const tables = new ClusterTables(state);
+    const sequences = new TransactionSequences(sequencesOf(this.shards), this.#reserve, aboveStored);
+    return new TransactionRules(tables, new ClusterGuards(state, tables), sequences);
   }
 
   checkHeap(heapBytes: number): void {

@@ -1,4 +1,4 @@
-/** What `KeyedTable` needs from a kind of store. The embedded store and the client of a cluster supply it. */
+/** The rows of a key that a `TableStore` has opened. */
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
@@ -57,3 +57,6 @@ export interface UsableState {
   checkUsable(scope: number): void;
   checkWritable(scope: number): void;
 }
+
+/** Above this many values, one full table read is cheaper than a lookup per value. @internal */
+export const LOOKUPS_MAX = 1000;

@@ -5,7 +5,9 @@
 
 import type { HeapGuard } from "../access/heap-use.ts";
 import type { TableAccess } from "../access/table-access.ts";
+import type { TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
+import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
 import type { PendingRow } from "../engine/row-buffer.ts";
@@ -18,18 +20,13 @@ import type { PartitionFilter, PartitionLayout } from "../table/partition-layout
 import { comparePrefixes } from "../table/sort-value.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
 import { emptyTable } from "../values/client-rows.ts";
+import { onlyKeyOf } from "./partition-keys.ts";
 
-/** How a kind of store reaches the partitions of a table. @internal */
-export interface PartitionOpener {
-  readonly heap: HeapGuard | undefined;
-  /** As `TableSource.partition`. */
-  keyOf(number: number | undefined): string;
-  /** Opens a partition. It has the columns and the definition that the operation expects. */
-  open(key: string, table: Table): TableAccess;
-  /** Runs a step for each key. A client sends the requests of all steps at once. */
-  together<T>(keys: readonly string[], step: (key: string) => T): T[];
-  noteRefusal(error: unknown): unknown;
-}
+/** @internal */
+export type PartitionSource = Pick<
+  TableStore,
+  "declared" | "heap" | "isLocal" | "noteRefusal" | "partition" | "redefined" | "reopen" | "together"
+>;
 
 /** @internal */
 export class SpreadTable implements TableAccess {
@@ -42,21 +39,33 @@ export class SpreadTable implements TableAccess {
   readonly isCurrent = false;
   readonly writesWholeRows = true;
   readonly #definition: TableDefinition;
-  readonly #opener: PartitionOpener;
+  readonly #store: PartitionSource;
+  readonly #guards: TableGuards | undefined;
   readonly #opened = new Map<string, TableAccess>();
 
-  /** @param keyColumn default: the key of the table */
+  /** Call it within a step. @param keyColumn default: the key of the table */
+  static open(store: PartitionSource, layout: PartitionLayout, keyColumn?: string): SpreadTable {
+    // PT-13: a client must not depend on the shard of the marker.
+    const metadata = store.isLocal
+      ? store.declared(layout.table)!
+      : store.declared(store.partition(layout, undefined), layout)!;
+    return new SpreadTable(store, layout, metadata, keyColumn ?? metadata.keyColumn!, undefined);
+  }
+
+  /** @param guards get each partition that it opens */
   constructor(
+    store: PartitionSource,
     layout: PartitionLayout,
     { definition, schema }: Omit<TableMetadata, "keyColumn">,
-    opener: PartitionOpener,
-    keyColumn = keyNameOf(definition!.key),
+    keyColumn: string,
+    guards: TableGuards | undefined,
   ) {
     this.layout = layout;
     this.table = emptyTable(layout.table, schema, definition, keyColumn);
-    this.heap = opener.heap;
+    this.heap = store.heap;
     this.#definition = definition!;
-    this.#opener = opener;
+    this.#store = store;
+    this.#guards = guards;
   }
 
   get hasRules(): boolean {
@@ -70,7 +79,7 @@ export class SpreadTable implements TableAccess {
   noteRowType(): void {}
 
   noteRefusal(error: unknown): unknown {
-    return this.#opener.noteRefusal(error);
+    return this.#store.noteRefusal(this.layout.table, error);
   }
 
   rowIdOf(): number {
@@ -116,7 +125,7 @@ export class SpreadTable implements TableAccess {
     const { layout, table } = this;
     assertKeyedBy(this.#definition, keyNameOf(this.#definition.key), table.keyColumn, table.name);
     if (!layout.isCopied) {
-      this.#open(this.#opener.keyOf(this.#numberOfKey(row.key!))).write(row, policy);
+      this.#open(this.#store.partition(layout, this.#numberOfKey(row.key!))).write(row, policy);
       return;
     }
     row.onConflict = "fail";
@@ -127,23 +136,29 @@ export class SpreadTable implements TableAccess {
   /** Opens all of them first, so that a write cannot stop at one whose definition has to be fetched. */
   partitions(numbers: readonly number[]): TableAccess[] {
     const keys = numbers.map((number) => this.layout.keys[number]!);
-    return this.#opener.together(keys, (key) => this.#open(key));
+    return this.#store.together(keys, (key) => this.#open(key));
   }
 
-  /** @param number undefined for all partitions, or for one copy */
+  /** @param number undefined if the operation names no partition */
   #read<T>(number: number | undefined, step: (open: TableAccess) => T, within?: PartitionFilter): T[] {
-    const { isCopied, keys } = this.layout;
-    if (number !== undefined || isCopied) return [step(this.#open(this.#opener.keyOf(number)))];
-    const wanted = within?.(this.layout)?.map((each) => this.#opener.keyOf(each)) ?? keys;
-    return this.#opener.together(wanted, (key) => step(this.#open(key)));
+    const [store, { layout }] = [this.#store, this];
+    const only = onlyKeyOf(store, layout, number, false);
+    if (only !== undefined) return [step(this.#open(only))];
+    const wanted = within?.(layout)?.map((each) => store.partition(layout, each)) ?? layout.keys;
+    return store.together(wanted, (key) => step(this.#open(key)));
   }
 
   #open(key: string): TableAccess {
-    let open = this.#opened.get(key);
-    if (open?.isCurrent !== true) {
-      open = this.#opener.open(key, this.table);
-      this.#opened.set(key, open);
-    }
+    const known = this.#opened.get(key);
+    if (known?.isCurrent === true) return known;
+    const [store, { layout, table }] = [this.#store, this];
+    const found = store.declared(key, layout)!;
+    // Under read committed a read may bring a newer table, in which cells have other positions.
+    if (!isDeclaredAs(found, { definition: this.#definition, schema: table.schema }))
+      throw store.redefined(layout.table);
+    this.#guards?.guardRules(key);
+    const open = store.reopen(key, table.keyColumn, found.schema, layout);
+    this.#opened.set(key, open);
     return open;
   }
 

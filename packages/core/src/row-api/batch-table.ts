@@ -4,17 +4,20 @@
  */
 import type { Data, RecordBatch, Schema } from "apache-arrow";
 import { HEAP_BYTES } from "../access/heap-use.ts";
-import type { TableAccess } from "../access/table-access.ts";
+import { LOOKUPS_MAX, type TableAccess } from "../access/table-access.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
+import type { TableStore } from "../access/table-store.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import { noteUniqueKeys, ROW_WRITES_MAX, rowsOfBatch } from "../engine/batch-rows.ts";
-import { PendingRow, type RowResolution, type Savepoints } from "../engine/row-buffer.ts";
-import { policyOfPartitions, SpreadTable } from "../partitions/spread-table.ts";
+import { noteUniqueKeys, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
+import { batchOfFound, type Found } from "../engine/table-reader.ts";
+import { SpreadTable } from "../partitions/spread-table.ts";
+import { writeRows } from "../partitions/write-rows.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
+import type { TransactionRules } from "../rules/transaction-rules.ts";
 import { decodeCursor, encodeCursor } from "../table/cursor.ts";
 import {
   constraintViolated,
@@ -28,97 +31,41 @@ import { describeKey, keyColumnIndex } from "../table/key-column.ts";
 import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { Steps } from "../table/steps.ts";
-import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 import type { Overwritten } from "../transaction/write-watch.ts";
 import { findRows } from "../values/rows-by-key.ts";
 import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
-import type { BatchChanges, RuleKeeper } from "./rule-keeper.ts";
+import { rowPolicy } from "./keyed-table.ts";
 
 /**
- * The operations that a store supplies for one table in one transaction. Reads include the transaction's
- * writes.
- * @internal
- */
-export interface BatchAccess extends Pick<TableAccess, "heap"> {
-  readonly defaultKey: string | undefined;
-  /** Whether the table is in this thread, so a lookup needs no request. */
-  readonly isLocal: boolean;
-  isWritten(): boolean;
-  layout(): PartitionLayout | undefined;
-  partition(layout: PartitionLayout, number: number | undefined): string;
-  /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
-  keepsInferredKeys(): boolean;
-  /** Waits for the operations that the program has not awaited. */
-  metadata(): MaybePromise<TableMetadata | undefined>;
-  noteHeadRead(): void;
-  /** @param isLookup as for `TableAccess.find`, also in `select` and `readAll` */
-  find(
-    keyColumn: string,
-    keys: readonly KeyValue[],
-    isLookup: boolean,
-  ): MaybePromise<RecordBatch | undefined>;
-  select(
-    keyColumn: string,
-    query: IndexQuery,
-    isLookup: boolean,
-    within?: PartitionFilter,
-  ): MaybePromise<RecordBatch | undefined>;
-  readAll(isLookup: boolean): MaybePromise<StoredValue | undefined>;
-  verify(): MaybePromise<void>;
-  changesSince(since: number | undefined): MaybePromise<TableVersion | undefined>;
-  /** Calls `writeRows`. @param schema the columns of the table if the key is absent */
-  write(keyColumn: string, schema: Schema, changes: BatchChanges): void;
-}
-
-/**
- * Adds the changes to a transaction, row by row.
+ * What only SQL needs from a kind of store, for one table by its name. Reads include the transaction's
+ * writes, and wait for the operations that the program has not awaited.
  *
  * @internal
- * @throws KhonsuError as `rowsOfBatch`
  */
-export function writeRows(
-  open: TableAccess,
-  changes: BatchChanges,
-  policy: ConflictPolicy,
-  savepoints: Savepoints,
-): void {
-  if (open instanceof SpreadTable) {
-    writePartitions(open, changes, policy, savepoints);
-    return;
-  }
-  const { deleted, puts, isPartial, isInsert } = changes;
-  const onConflict = policy.onConflict as RowResolution;
-  const { rows, source } = rowsOfBatch(open.table, puts, { isPartial, onConflict });
-  if (rows.length > 0 && source !== undefined) open.buffer?.addRowsAsSource(savepoints);
-  for (const key of deleted) open.write(new PendingRow(key, undefined, -1, onConflict), policy);
-  for (const row of rows) {
-    if (isInsert(row.key)) row.origin = "insert";
-    open.write(row, policy);
-  }
-  if (rows.length > 0 && source !== undefined) open.buffer!.addSource(source, savepoints);
+export interface BatchAccess {
+  isWritten(): boolean;
+  /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
+  keepsInferredKeys(): boolean;
+  metadata(): MaybePromise<TableMetadata | undefined>;
+  /** The columns of a table that `metadata` has found. */
+  schema(): Schema;
+  noteMetadataRead(): void;
+  /** All rows as one value, with the index that it may have. @param isLookup as for `TableAccess.find` */
+  readValue(isLookup: boolean): MaybePromise<StoredValue | undefined>;
+  verify(): MaybePromise<void>;
+  /** @param find looks up the rows that the transaction has written */
+  changesSince(since: number | undefined, find: FindRows): MaybePromise<TableVersion | undefined>;
+  /** Starts a read after the operations that were called before it. */
+  read<T>(start: () => MaybePromise<T>): MaybePromise<T>;
+  /** Makes a write after the operations that were called before it. */
+  write(apply: () => void): void;
 }
 
-function writePartitions(
-  spread: SpreadTable,
-  changes: BatchChanges,
-  policy: ConflictPolicy,
-  savepoints: Savepoints,
-): void {
-  const { layout, table } = spread;
-  const puts = layout.split(changes.puts);
-  const deleted = layout.isCopied
-    ? new Map(layout.keys.map((_, number) => [number, changes.deleted]))
-    : Map.groupBy(changes.deleted, (key) => layout.numberOfKey(table.keyColumn, key)!);
-  const numbers = [...new Set([...deleted.keys(), ...puts.keys()])];
-  const none = emptyBatchOf(changes.puts.schema);
-  for (const [i, open] of spread.partitions(numbers).entries()) {
-    const own = { ...changes, deleted: deleted.get(numbers[i]!) ?? [], puts: puts.get(numbers[i]!) ?? none };
-    writeRows(open, own, policyOfPartitions(layout, policy), savepoints);
-  }
-}
+/** @internal */
+export type FindRows = (keyColumn: string, keys: readonly KeyValue[]) => MaybePromise<RecordBatch>;
 
 /** @internal */
 export interface BatchPageOptions extends Pick<IndexQuery, "isReverse" | "limit"> {
@@ -137,42 +84,41 @@ export interface ReplaceControl {
 /** Comparing or deleting this many keys takes a few milliseconds. */
 const STEP_ROWS = 8192;
 
-/** Above this many values, one full table read is cheaper than a lookup per value. @internal */
-export const LOOKUPS_MAX = 1000;
-
 /** The primary key as an index. @internal */
 export function keyIndexOf(keyColumn: string): IndexDefinition {
   return { name: "", on: columnsOfKey(keyColumn), unique: true };
 }
 
 interface WritingTransaction extends Pick<TransactionContext, "append" | "upsert"> {
-  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
+  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T>;
 }
 
 /** @internal */
 export class BatchTable {
   readonly #tx: WritingTransaction;
   readonly #name: string;
+  readonly #store: TableStore;
   readonly #access: BatchAccess;
 
-  constructor(tx: WritingTransaction, name: string, access: BatchAccess) {
+  constructor(tx: WritingTransaction, name: string, store: TableStore, access: BatchAccess) {
     this.#tx = tx;
     this.#name = name;
+    this.#store = store;
     this.#access = access;
   }
 
-  get heap(): TableAccess["heap"] {
-    return this.#access.heap;
+  get heap(): TableStore["heap"] {
+    return this.#store.heap;
   }
 
   /** Whether the table is in this thread, so that no shard has to be chosen. */
   get isLocal(): boolean {
-    return this.#access.isLocal;
+    return this.#store.isLocal;
   }
 
   /** The store's `keyColumn`. */
   get defaultKey(): string | undefined {
-    return this.#access.defaultKey;
+    return this.#store.policy.keyColumn;
   }
 
   /**
@@ -189,7 +135,7 @@ export class BatchTable {
 
   /** As far as the transaction knows. A client may have an outdated one, or none yet (PT-4). */
   get layout(): PartitionLayout | undefined {
-    return this.#access.layout();
+    return this.#store.layoutOf(this.#name);
   }
 
   /**
@@ -198,7 +144,7 @@ export class BatchTable {
    * @param number undefined for the nearest copy of a copied table
    */
   partition(layout: PartitionLayout, number: number | undefined): string {
-    return this.#access.partition(layout, number);
+    return this.#store.partition(layout, number);
   }
 
   /** It does not count as a read of the rows. */
@@ -208,7 +154,7 @@ export class BatchTable {
 
   /** Makes the result of `metadata` count as a read, unless the transaction has ended (RW-21). */
   noteHeadRead(): void {
-    this.#access.noteHeadRead();
+    this.#access.noteMetadataRead();
   }
 
   /**
@@ -218,7 +164,7 @@ export class BatchTable {
    * @returns undefined if the table is absent, or if the caller has to read its rows
    */
   async changesSince(since: number | undefined): Promise<TableVersion | undefined> {
-    return this.#access.changesSince(since);
+    return this.#access.changesSince(since, (keyColumn, keys) => this.#find(keyColumn, keys, true));
   }
 
   /**
@@ -300,8 +246,7 @@ export class BatchTable {
       isReverse: false,
       limit,
     };
-    const rows = await this.#access.select(metadata.keyColumn!, query, isLookup, within);
-    return rows ?? emptyBatchOf(metadata.schema);
+    return this.#select(metadata.keyColumn!, query, isLookup, within);
   }
 
   /**
@@ -312,7 +257,7 @@ export class BatchTable {
    * @throws KhonsuError `KHONSU_INVALID_RANGE` for the cursor of another index
    */
   async page(
-    { keyColumn, schema }: TableMetadata,
+    { keyColumn }: TableMetadata,
     index: IndexDefinition,
     { after, from, isReverse, limit }: BatchPageOptions,
   ): Promise<{ readonly rows: RecordBatch; readonly cursor: string | undefined }> {
@@ -323,7 +268,7 @@ export class BatchTable {
         : { values: decodeCursor(index.name, after, on.length), isAfter: !isReverse };
     const [low, high] = isReverse ? [FIRST, start] : [start, LAST];
     const query = { index: index.name, low, high, isReverse, limit: limit + 1 };
-    const found = (await this.#access.select(keyColumn!, query, false)) ?? emptyBatchOf(schema);
+    const found = await this.#select(keyColumn!, query, false);
     if (found.numRows <= limit) return { rows: found, cursor: undefined };
     const last = valuesOf(found, { on }, limit - 1);
     return { rows: found.slice(0, limit), cursor: encodeCursor(index.name, last) };
@@ -368,9 +313,13 @@ export class BatchTable {
     const puts = isLarge || rows.numRows === 0 ? none() : rows;
     const isInsert = (key: KeyValue | null) => !keepsKeys && !replaced.has(key);
     const allKeys = () => new Set(keysIn(old, keyColumn, name).concat([...keys]));
-    const [access, tx] = [this.#access, this.#tx];
-    const write = (some: readonly KeyValue[], added: RecordBatch) =>
-      access.write(keyColumn, rows.schema, { deleted: some, puts: added, isPartial: true, isInsert });
+    const [access, store, tx] = [this.#access, this.#store, this.#tx];
+    const write = (some: readonly KeyValue[], added: RecordBatch) => {
+      const changes = { deleted: some, puts: added, isPartial: true, isInsert };
+      const policy = rowPolicy(store.policy, undefined);
+      const step = () => writeRows(store.reopen(name, keyColumn, rows.schema), changes, policy, store.writes);
+      access.write(() => void store.use(step));
+    };
     const overwritten = { key: name, rows: { keyColumn, keys: allKeys } };
     if (isGuarded(metadata.definition)) {
       if (isLarge) noteUniqueKeys(rows, keyColumn);
@@ -427,22 +376,48 @@ export class BatchTable {
     isLookup: boolean,
   ): Promise<RecordBatch> {
     const [access, name] = [this.#access, this.#name];
-    if (wanted.size > LOOKUPS_MAX && !(access.isLocal && index.name === "")) {
-      const value = await access.readAll(isLookup);
+    if (wanted.size > LOOKUPS_MAX && !(this.isLocal && index.name === "")) {
+      const value = await access.readValue(isLookup);
       if (value === undefined) return emptyBatchOf(metadata.schema);
       return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
     }
-    if (index.name === "")
-      return (
-        (await access.find(metadata.keyColumn!, [...wanted.keys()], isLookup)) ??
-        emptyBatchOf(metadata.schema)
-      );
+    if (index.name === "") return this.#find(metadata.keyColumn!, [...wanted.keys()], isLookup);
     const lookUp = (row: number) => {
       const bound = values.slice(row, row + 1);
       return this.between(metadata, index, bound, bound, Number.POSITIVE_INFINITY, isLookup);
     };
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(metadata.schema) : concatWidening(found);
+  }
+
+  #find(keyColumn: string, keys: readonly KeyValue[], isLookup: boolean): MaybePromise<RecordBatch> {
+    return this.#read(keyColumn, (open) =>
+      this.#store.together(keys, (key) => open.find(key, isLookup)).filter((found) => found !== undefined),
+    );
+  }
+
+  #select(
+    keyColumn: string,
+    query: IndexQuery,
+    isLookup: boolean,
+    within?: PartitionFilter,
+  ): MaybePromise<RecordBatch> {
+    return this.#read(keyColumn, (open) =>
+      open.select(open.table.indexNumber(query.index), query, isLookup, within),
+    );
+  }
+
+  #read(keyColumn: string, rowsIn: (open: TableAccess) => readonly Found[]): MaybePromise<RecordBatch> {
+    const [access, store, name] = [this.#access, this.#store, this.#name];
+    return access.read(() =>
+      store.use(() => {
+        const layout = store.layoutOf(name);
+        const open = layout
+          ? SpreadTable.open(store, layout, keyColumn)
+          : store.open(name, keyColumn, access.schema());
+        return batchOfFound(open, rowsIn(open));
+      }),
+    );
   }
 }
 

@@ -1,11 +1,13 @@
 // biome-ignore-all lint/correctness/noVoidTypeReturn: the rules of a cluster return a promise
 /**
  * Row access to one table, as returned by `tx.table` in an embedded store. All methods are synchronous. The
- * client of a cluster calls them too, and again if a read was missing, so each does all its reads first.
+ * client of a cluster runs each as a step of its `TableStore`, so each does all its reads first.
  */
 
 import { HEAP_BYTES } from "../access/heap-use.ts";
+import { changeOf, checkUnique, tryInsert } from "../access/row-writes.ts";
 import type { TableAccess, UsableState } from "../access/table-access.ts";
+import type { TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { bindingOf, bindTable, type CellBinding } from "../engine/cell-binding.ts";
@@ -13,7 +15,9 @@ import type { Cells } from "../engine/cells/cell.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
 import { KhonsuError } from "../errors.ts";
+import { onlyKeyOf } from "../partitions/partition-keys.ts";
 import { routerOf } from "../partitions/partition-router.ts";
+import { type PartitionSource, SpreadTable } from "../partitions/spread-table.ts";
 import type {
   BoundOf,
   Defaulted,
@@ -24,6 +28,8 @@ import type {
 } from "../row-codec/index-values.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
+import { isRequired } from "../rules/needs-rules.ts";
+import type { TransactionRules } from "../rules/transaction-rules.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "../table/definition.ts";
 import { describeKey } from "../table/key-column.ts";
 import type { PartitionLayout } from "../table/partition-layout.ts";
@@ -45,9 +51,15 @@ import type {
 } from "../transaction/table-api.ts";
 import type { MergeOptions } from "../transaction/transaction-context.ts";
 import { columnsIn } from "./range-query.ts";
-import { isRequired, type RuleKeeper } from "./rule-keeper.ts";
-import { checkUnique, countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
-import type { TableSource } from "./table-source.ts";
+import { countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
+
+/** The part of a `TableStore` that a handle uses, and the rules that belong to it. @internal */
+export interface HandleStore
+  extends PartitionSource,
+    Pick<TableStore, "changeDefinition" | "declare" | "layoutOf" | "open" | "readAll"> {
+  /** In a cluster its methods may return promises, which those of a handle pass on. */
+  readonly rules: TransactionRules;
+}
 
 /** An index of a table in an embedded store. */
 export interface TableIndex<R extends object, V extends IndexValues = Unchecked> extends IndexContext<R, V> {
@@ -103,7 +115,7 @@ export class KeyedTable<
   X extends TableValues = Unchecked,
 > implements RowTableContext<R, K, Key, I, X>
 {
-  readonly #source: TableSource;
+  readonly #store: HandleStore;
   readonly #state: UsableState;
   readonly #scope: number;
   readonly #name: string;
@@ -114,14 +126,14 @@ export class KeyedTable<
 
   /** @internal */
   constructor(
-    source: TableSource,
+    store: HandleStore,
     state: UsableState,
     scope: number,
     name: string,
     type: RowType<R, K, Key, I>,
     policy: RowPolicy,
   ) {
-    this.#source = source;
+    this.#store = store;
     this.#state = state;
     this.#scope = scope;
     this.#name = name;
@@ -160,8 +172,11 @@ export class KeyedTable<
    * ```
    */
   rows(): Iterable<R> {
-    const batches = this.#source.batches(this.#state, this.#scope, this.#name);
-    return batches === undefined ? [] : (this.#type.each(batches) as Iterable<R>);
+    this.#state.checkUsable(this.#scope);
+    const reading = this.#store.readAll(this.#name, false);
+    return andThen(reading, (batches) =>
+      batches === undefined ? [] : this.#type.each(batches),
+    ) as Iterable<R>;
   }
 
   /**
@@ -180,19 +195,16 @@ export class KeyedTable<
     const { table } = open;
     const binding = this.#bind(open);
     if (this.#addsByRules(open, binding, row, true))
-      return this.#rules().insert(open, binding, row, this.#policy) as Inserted<K, Key, X>;
+      return this.#store.rules.insert(open, binding, row, this.#policy) as Inserted<K, Key, X>;
     const pending = this.#pendingOf(open, binding, row);
-    if (open.find(pending.key!, true) !== undefined)
+    if (binding.missingField !== undefined && open.find(pending.key!, true) === undefined)
+      throw open.noteRefusal(columnMismatch(this.#name, binding.missingField, undefined));
+    if (!tryInsert(open, pending, this.#policy))
       throw constraintViolated(
         this.#name,
         PRIMARY_KEY,
         describeKey(table.schema, table.keyColumns, pending.key!),
       );
-    if (binding.missingField !== undefined)
-      throw open.noteRefusal(columnMismatch(this.#name, binding.missingField, undefined));
-    checkUnique(open, pending.key!, pending.cells!, undefined);
-    pending.origin = "insert";
-    open.write(pending, this.#policy);
     return undefined as Inserted<K, Key, X>;
   }
 
@@ -213,7 +225,7 @@ export class KeyedTable<
     open.awaitDefaults?.(this.#type, row);
     const binding = this.#bind(open);
     if (this.#addsByRules(open, binding, row, false))
-      return this.#rules().upsert(open.table, binding, row, this.#policy) as undefined;
+      return this.#store.rules.upsert(open.table, binding, row, this.#policy) as undefined;
     const pending = this.#pendingOf(open, binding, row);
     // Only a refusal reads the row. A read would move the baseline of the write (IS-4).
     if (
@@ -240,7 +252,7 @@ export class KeyedTable<
     this.#state.checkWritable(this.#scope);
     const open = this.#openAt(key, true);
     const binding = this.#bind(open);
-    if (open.hasRules) return this.#rules().update(open, binding, key, changes, this.#policy) as boolean;
+    if (open.hasRules) return this.#store.rules.update(open, binding, key, changes, this.#policy) as boolean;
     let cells: Cells;
     try {
       cells = binding.cellsOfChanges(changes, key, this.#name);
@@ -252,11 +264,7 @@ export class KeyedTable<
     if (found === undefined) return false;
     if (this.#declare(open)) return this.update(key, changes);
     if (open.table.hasUniqueCell(cells)) checkUnique(open, wanted, cells, found);
-    const onConflict = this.#policy.onConflict;
-    // A row that may replace the row of another transaction does so whole.
-    const mayReplace = onConflict === "replace" || onConflict === "append" || open.writesWholeRows;
-    const written = mayReplace ? binding.completed(cells, cellsOf(open.table, found)) : cells;
-    const pending = new PendingRow(wanted, written, open.rowIdOf(found), onConflict);
+    const pending = changeOf(open, wanted, cells, found, this.#policy, binding);
     if (binding.extraFields !== undefined) pending.nullFields = binding.extraFieldsIn(changes);
     open.write(pending, this.#policy);
     return true;
@@ -337,7 +345,7 @@ export class KeyedTable<
 
   /** Undefined unless the table is partitioned. */
   #layout(): PartitionLayout | undefined {
-    return this.#open?.isCurrent ? undefined : this.#source.layout(this.#state, this.#name, this.#type);
+    return this.#open?.isCurrent ? undefined : this.#store.layoutOf(this.#name, this.#type.partitioning);
   }
 
   /** The table, or the partition with the row of this key. */
@@ -361,22 +369,16 @@ export class KeyedTable<
 
   #openPartition(layout: PartitionLayout, number: number | undefined, isWrite: boolean): TableAccess {
     const { keyColumn, schema } = this.#type;
-    const key = this.#partitionKey(layout, number, isWrite);
-    if (key === undefined) return this.#source.spread(this.#state, layout, keyColumn);
-    return this.#source.open(this.#state, key, keyColumn, schema);
-  }
-
-  /** Undefined if the operation may concern several partitions. */
-  #partitionKey(layout: PartitionLayout, number: number | undefined, isWrite: boolean): string | undefined {
-    const isInOne = number !== undefined || (layout.isCopied && !isWrite);
-    return isInOne ? this.#source.partition(this.#state, layout, number) : undefined;
+    const key = onlyKeyOf(this.#store, layout, number, isWrite);
+    if (key === undefined) return SpreadTable.open(this.#store, layout, keyColumn);
+    return this.#store.open(key, keyColumn, schema, layout);
   }
 
   /** Only for a table that is not partitioned. */
   #opened(): TableAccess {
     const known = this.#open;
     if (known?.isCurrent) return known;
-    const open = this.#source.open(this.#state, this.#name, this.#type.keyColumn, this.#type.schema);
+    const open = this.#store.open(this.#name, this.#type.keyColumn, this.#type.schema);
     this.#open = open;
     return open;
   }
@@ -406,26 +408,21 @@ export class KeyedTable<
     return binding.omitsDefault(row) && (isInsert || omitsRequired(binding, row, definition));
   }
 
-  /** In a cluster its methods may return promises, which those of this class pass on to `ClusterTable`. */
-  #rules(): RuleKeeper {
-    return this.#source.rules(this.#state);
-  }
-
   /** The indexes of a declared table serve a row type with another key too. */
   #ranges(index: string, range: RangeOptions, isWrite = false): TableAccess {
-    const state = this.#state;
-    state.checkUsable(this.#scope);
+    const store = this.#store;
+    this.#state.checkUsable(this.#scope);
     if (this.#open?.isCurrent === true && this.#open.table.definition !== undefined) return this.#open;
     const layout = this.#layout();
     const key =
       layout === undefined
         ? this.#name
-        : this.#partitionKey(layout, routerOf(layout, this.#type).ofRange(index, range), isWrite);
-    if (key === undefined) return this.#source.spread(state, layout!);
-    const declared = this.#source.declared(state, key);
+        : onlyKeyOf(store, layout, routerOf(layout, this.#type).ofRange(index, range), isWrite);
+    if (key === undefined) return SpreadTable.open(store, layout!);
+    const declared = store.declared(key, layout);
     if (layout === undefined && (declared === undefined || declared.keyColumn === this.#type.keyColumn))
       return this.#opened();
-    return this.#source.open(state, key, declared!.keyColumn!, declared!.schema);
+    return store.reopen(key, declared!.keyColumn!, declared!.schema, layout);
   }
 
   #bind(open: TableAccess): CellBinding {
@@ -457,7 +454,7 @@ export class KeyedTable<
     open.heap?.checkHeap(selected.length * HEAP_BYTES.deletion);
     if (open.hasRules && selected.length > 0) {
       const cells = selected.map((found) => cellsOf(open.table, found));
-      const deleting = this.#rules().deleteFound(open.table, this.#bind(open), cells, this.#policy);
+      const deleting = this.#store.rules.deleteFound(open.table, this.#bind(open), cells, this.#policy);
       return andThen(deleting, () => cells.length) as number;
     }
     const rows = selected.map((found) => ({ key: keyOf(open.table, found), found }));
@@ -474,7 +471,7 @@ export class KeyedTable<
 
   #delete(open: TableAccess, key: KeyValue, found: Found | undefined): void {
     if (open.hasRules)
-      return this.#rules().delete(open.table, this.#bind(open), key, this.#policy) as undefined;
+      return this.#store.rules.delete(open.table, this.#bind(open), key, this.#policy) as undefined;
     if (!open.exists) open.noteRead();
     else if (this.#declare(open)) return this.#delete(this.#openToDelete(key), key, undefined);
     else
@@ -492,9 +489,13 @@ export class KeyedTable<
     if (!this.#type.isDeclaring || table.definition !== undefined) return false;
     // A partition is declared. A client needs its definition only to apply the defaults of the row type.
     if (table.name !== this.#name && this.#type.rules === undefined) return false;
-    if (this.#source.declared(this.#state, table.name) !== undefined) return false;
-    const change = { ...defineOf(this.#type), isImplicit: true };
-    this.#source.define(this.#state, this.#name, change, wantedOf(this.#type));
+    const [store, name] = [this.#store, this.#name];
+    if (store.declared(table.name, table.name === name ? undefined : this.#layout()) !== undefined)
+      return false;
+    const [change, wanted] = [{ ...defineOf(this.#type), isImplicit: true }, wantedOf(this.#type)];
+    store.declare(() =>
+      wanted === undefined ? store.changeDefinition(name, change) : store.rules.define(name, change, wanted),
+    );
     return true;
   }
 }

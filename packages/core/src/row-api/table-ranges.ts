@@ -1,10 +1,8 @@
-/** Pages, counts and uniqueness checks over the indexes of a table. */
+/** Pages and counts over the indexes of a table. */
 
 import type { TableAccess } from "../access/table-access.ts";
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
 import { bindTable } from "../engine/cell-binding.ts";
-import type { Cells } from "../engine/cells/cell.ts";
-import { batchOfFound, cellsOf, entryOf, type Found, keyOf } from "../engine/table-reader.ts";
+import { batchOfFound, entryOf, type Found } from "../engine/table-reader.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { encodeCursor } from "../table/cursor.ts";
 import type { Page, RangeOptions, ReadOptions } from "../transaction/table-api.ts";
@@ -74,27 +72,6 @@ export function rowsIn(
   const found = open.select(open.table.indexNumber(index), query, true);
   if (type.mayRoundKeys) checkExactKeys(open, type, found);
   return found;
-}
-
-/**
- * Rejects a row that duplicates another row's values in a unique index. The commit checks that again (TB-6).
- *
- * @param found the row that an update changes
- * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
- */
-export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, found: Found | undefined): void {
-  const { table } = open;
-  for (let i = 0; i < table.uniqueIndexes.length; i++) {
-    const number = table.uniqueIndexes[i]!;
-    const index = table.indexes[number]!;
-    const { layout } = index;
-    if (!layout.isAffectedBy(cells)) continue;
-    const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
-    const lookup = layout.lookupOf(cells, others);
-    const holder = lookup && open.select(number, lookup, true)[0];
-    if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
-      throw table.violation(index, cells, others);
-  }
 }
 
 /** Undefined if the table is absent. */

@@ -7,12 +7,12 @@
 import type { RecordBatch } from "apache-arrow";
 import type { ListOptions, StoredKey, TableSummary } from "../access/table-listing.ts";
 import type { TableRules } from "../row-codec/rules.ts";
+import type { TransactionRules } from "../rules/transaction-rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
 import type { WriteWatch } from "../transaction/write-watch.ts";
 import type { BatchTable } from "./batch-table.ts";
-import type { RuleKeeper } from "./rule-keeper.ts";
 
 /**
  * No member is optional. A class names those that it lacks in its `implements` clause, so that it does not
@@ -57,7 +57,7 @@ export interface TransactionInternals {
   ): MaybePromise<void>;
 
   /** Calls `use` after the earlier operations. Later ones wait for its result. */
-  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T>;
+  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T>;
   /** Verifies the references that the writes so far have left open. */
   verifyReferences(skipsDeferred: boolean): MaybePromise<void>;
   /** The rules of a table, as far as they are known without a request. */
@@ -99,4 +99,13 @@ export function internalsOf(tx: TransactionContext): Partial<TransactionInternal
  */
 export function verifyReferences(tx: TransactionContext, { skipsDeferred = false } = {}): MaybePromise<void> {
   return internalsOf(tx).verifyReferences?.(skipsDeferred);
+}
+
+/** The least value of a sequence above those of all rows that the transaction sees. @internal */
+export function aboveStored(
+  tx: TransactionContext,
+  table: string,
+  sequenceId: string,
+): MaybePromise<number | undefined> {
+  return internalsOf(tx).withRules!((rules) => rules.aboveStored(table, sequenceId));
 }

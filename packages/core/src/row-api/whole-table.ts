@@ -2,7 +2,7 @@
  * `tx.table` for a kind of store that can only read and write tables as a whole. It gives the same results as
  * a store that certifies rows, but more conflicts. Such a store does not support definitions.
  */
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableAccess } from "../access/table-access.ts";
 import { metadataOf, rowTypeOf } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
@@ -18,8 +18,7 @@ import { DEFAULT_POLICY } from "../transaction/options.ts";
 import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";
 import type { ScopedState } from "../transaction/transaction-state.ts";
-import { KeyedTable, rowPolicy } from "./keyed-table.ts";
-import type { TableSource } from "./table-source.ts";
+import { type HandleStore, KeyedTable, rowPolicy } from "./keyed-table.ts";
 
 type AnyTable = KeyedTable<Row, string, unknown>;
 
@@ -32,7 +31,7 @@ export function wholeTable(
 ): RowTableContext<Row, string, unknown> {
   const policy = rowPolicy(DEFAULT_POLICY, options);
   const apply = <T>(batch: RecordBatch | undefined, method: (table: AnyTable) => T): T => {
-    const source = new BatchSource(batch);
+    const source = new BatchSource(name, batch);
     const used = type ?? rowTypeOf(name, metadataOf(batch), policy.keyColumn);
     const result = method(new KeyedTable(source, state, state.scope, name, used, policy));
     const draft = new Draft(name, batch, NEWEST, batch);
@@ -69,15 +68,19 @@ export function wholeTable(
 }
 
 /** Serves one operation, which reads nothing after its first write. */
-class BatchSource implements TableSource {
+class BatchSource implements HandleStore {
+  readonly isLocal = true;
+  readonly heap = undefined;
   buffer: RowBuffer | undefined = undefined;
+  readonly #name: string;
   readonly #batch: RecordBatch | undefined;
 
-  constructor(batch: RecordBatch | undefined) {
+  constructor(name: string, batch: RecordBatch | undefined) {
+    this.#name = name;
     this.#batch = batch;
   }
 
-  open(...[, name, keyColumn, schema]: Parameters<TableSource["open"]>): TableAccess {
+  open(name: string, keyColumn: string, schema: Schema): TableAccess {
     const table = tableBy(this.#batch ?? emptyBatchOf(schema), keyColumn, name, NEWEST);
     const reader = { table, snapshot: NEWEST, buffer: undefined, hiddenRunsOf: () => new HiddenRuns() };
     return {
@@ -101,29 +104,32 @@ class BatchSource implements TableSource {
     };
   }
 
-  declared(): undefined {}
-
-  layout(): undefined {}
-
-  partition(): never {
-    throw new Error("Invariant: only a declared table has partitions");
-  }
-
-  spread(): never {
-    return this.partition();
-  }
-
-  define(_: unknown, name: string): never {
-    throw keepsNoDefinitions(name);
-  }
-
-  rules(): never {
-    throw new Error("Invariant: only a declared table has rules");
-  }
-
-  batches(): readonly RecordBatch[] | undefined {
+  readAll(): readonly RecordBatch[] | undefined {
     return this.#batch && [this.#batch];
   }
+
+  declared(): undefined {}
+
+  layoutOf(): undefined {}
+
+  declare(): never {
+    throw keepsNoDefinitions(this.#name);
+  }
+
+  get rules(): never {
+    return onlyIfDeclared();
+  }
+
+  readonly changeDefinition = onlyIfDeclared;
+  readonly noteRefusal = onlyIfDeclared;
+  readonly partition = onlyIfDeclared;
+  readonly redefined = onlyIfDeclared;
+  readonly reopen = onlyIfDeclared;
+  readonly together = onlyIfDeclared;
+}
+
+function onlyIfDeclared(): never {
+  throw new Error("Invariant: only a declared table has rules or partitions");
 }
 
 export function keepsNoDefinitions(table: string): KhonsuError {

@@ -2,6 +2,8 @@
 import { type RecordBatch, Schema } from "apache-arrow";
 import { each, type Flow, wait } from "../access/flow.ts";
 import { HEAP_BYTES } from "../access/heap-use.ts";
+import { LOOKUPS_MAX } from "../access/table-access.ts";
+import { ALL_ROWS } from "../access/table-guards.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
@@ -9,8 +11,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { type Cells, withMissingCells } from "../engine/cells/cell.ts";
-import { LOOKUPS_MAX, writeRows } from "../row-api/batch-table.ts";
-import type { BatchChanges } from "../row-api/rule-keeper.ts";
+import { type BatchChanges, writeRows } from "../partitions/write-rows.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertKeyedBy } from "../table/definition.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
@@ -18,7 +19,7 @@ import { cascade, type RowMove } from "./cascades.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
 import { CheckedBatches } from "./references.ts";
 import { type RowWrite, storedRow } from "./row-writes.ts";
-import { ALL_ROWS, guardedRows, type RuleStore } from "./rule-store.ts";
+import { guardedRows, type RuleStore } from "./rule-store.ts";
 import type { RuledTable } from "./ruled-table.ts";
 
 /**
@@ -82,14 +83,14 @@ function withUnknownColumns(rows: RecordBatch, given: RecordBatch): RecordBatch 
 }
 
 function* writeChanges({ store, table, policy }: RowWrite, changes: BatchChanges): Flow<void> {
-  yield* wait(store.use(table, (open) => writeRows(open, changes, policy, store.writes)));
+  yield* wait(store.use(table, (open) => writeRows(open, changes, policy, store.stored.writes)));
 }
 
 /** For each row of the batch, the stored row with its key. */
 function* storedRows(store: RuleStore, table: RuledTable, batch: RecordBatch): Flow<(Cells | undefined)[]> {
-  store.heap?.checkHeap(batch.numRows * HEAP_BYTES.mappedKey);
+  store.stored.heap?.checkHeap(batch.numRows * HEAP_BYTES.mappedKey);
   const keys = keysIn(batch, table.keyColumn, table.name);
-  if (keys.length <= LOOKUPS_MAX || store.isLocal)
+  if (keys.length <= LOOKUPS_MAX || store.stored.isLocal)
     return yield* each(keys, (key) => (key === null ? undefined : storedRow(store, table, key)));
   const wanted = new Set(keys);
   const found = (yield* guardedRows(store, table.name)).flatMap((stored) =>
@@ -115,7 +116,7 @@ export function* putBatch(
   for (const filler of table.sequences) store.sequences.noteAllKnown(store, filler);
   store.sequences.noteRemoval(table);
   if (stored.length === 0) return;
-  store.heap?.checkHeap(
+  store.stored.heap?.checkHeap(
     stored.reduce((sum, { numRows }) => sum + numRows, rows.numRows) * HEAP_BYTES.mappedKey,
   );
   const rowOfKey = new Map<KeyValue | null, number>(

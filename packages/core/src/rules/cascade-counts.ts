@@ -1,6 +1,13 @@
 /** Counts the rows that cascades delete or detach from their parents, for a tool that has to ask first. */
 import type { Cells } from "../engine/cells/cell.ts";
-import type { CascadeCount } from "../row-api/rule-keeper.ts";
+
+/** The rows of one table that cascades have reached. @internal */
+export interface CascadeCount {
+  readonly table: string;
+  readonly deleted: number;
+  readonly setToNull: number;
+}
+
 import type { RuledTable } from "./ruled-table.ts";
 
 /** @internal */

@@ -52,7 +52,7 @@ export function* cascade(
         const rows = yield* childrenOf(store, child, bound, values, Number.POSITIVE_INFINITY);
         if (rows.length === 0) continue;
         written += rows.length;
-        store.heap?.checkHeap(written * HEAP_BYTES.deletion);
+        store.stored.heap?.checkHeap(written * HEAP_BYTES.deletion);
         const ofChild = rows.map((old) =>
           moveOf(child, bound, old, moved.get(identityOf(valueIn(bound, old)!))!),
         );
@@ -132,7 +132,7 @@ function* writeMoves(
   moves: readonly RowMove[],
 ): Flow<void> {
   const { primary } = table;
-  const policy = policyFor(table, store.policy);
+  const policy = policyFor(table, store.stored.policy);
   const inserted: PendingRow[] = [];
   const rows = moves.map(({ old, now }) => {
     const key = primary.keyOf(old)!;

@@ -99,7 +99,7 @@ function runsOf(store: RuleStore, table: RuledTable, filler: SequenceFiller, row
       const prefix = table.indexes[index]!.entryOf(cells, cells, depth);
       const name = depth === 1 ? prefix[0] : orderedName("", prefix);
       if (!prefix.includes(null) && !runs.has(name)) runs.set(name, { index, prefix });
-      if (runs.size === RANGES_MAX && !store.isLocal) break;
+      if (runs.size === RANGES_MAX && !store.stored.isLocal) break;
     }
     return [...runs.values()];
   });

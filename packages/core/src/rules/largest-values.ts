@@ -98,7 +98,7 @@ export function* largestStored(
     const part = yield* tableIn(store, key);
     if (part === undefined) continue;
     // A range would make an embedded store build a tree for its key, and keep it.
-    const found = store.isLocal
+    const found = store.stored.isLocal
       ? largestOf(yield* wait(store.readAll(key)), filler)
       : yield* largestByPages(store, part, filler);
     largest = larger(largest, found);

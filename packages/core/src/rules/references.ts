@@ -5,11 +5,11 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import { each, type Flow } from "../access/flow.ts";
+import { LOOKUPS_MAX } from "../access/table-access.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import type { KhonsuError } from "../errors.ts";
-import { LOOKUPS_MAX } from "../row-api/batch-table.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { firstWith } from "../table/index-range.ts";
 import { andThen } from "../transaction/promise.ts";
@@ -45,7 +45,7 @@ export class Obligations {
     // The first `push` to an empty array allocates room for 17.
     if (this.#open.length === 0) this.#open = [obligation];
     else this.#open.push(obligation);
-    if (this.#store.writes.savepoints > 0) this.#removeOnRollback();
+    if (this.#store.stored.writes.savepoints > 0) this.#removeOnRollback();
   }
 
   /** Adds those of a row. @param old the row before, whose values need no verification */
@@ -65,7 +65,8 @@ export class Obligations {
   verifyAtOnce(): boolean {
     const open = this.#open;
     const store = this.#store;
-    if (!store.isLocal || open.length > AT_ONCE_MAX || store.writes.savepoints > 0) return false;
+    if (!store.stored.isLocal || open.length > AT_ONCE_MAX || store.stored.writes.savepoints > 0)
+      return false;
     while (open.length > 0 && hasLocalParent(store, open[open.length - 1]!)) open.pop();
     return open.length === 0;
   }
@@ -84,16 +85,16 @@ export class Obligations {
     // Only the end is replaced, since each statement of a long transaction would otherwise copy the list.
     const removed = all.splice(from);
     for (const obligation of left) all.push(obligation);
-    if (this.#store.writes.savepoints > 0) this.#restoreOnRollback(from, removed);
+    if (this.#store.stored.writes.savepoints > 0) this.#restoreOnRollback(from, removed);
   }
 
   /** These are separate methods, because their closures would make each call allocate a context. */
   #removeOnRollback(): void {
-    this.#store.writes.onRollback(() => this.#open.pop());
+    this.#store.stored.writes.onRollback(() => this.#open.pop());
   }
 
   #restoreOnRollback(from: number, removed: readonly Obligation[]): void {
-    this.#store.writes.onRollback(() => {
+    this.#store.stored.writes.onRollback(() => {
       this.#open.length = from;
       for (const obligation of removed) this.#open.push(obligation);
     });
@@ -162,7 +163,7 @@ export function* childrenOf(
   values: readonly CellRow[],
   limit: number,
 ): Flow<CellRow[]> {
-  if (values.length > LOOKUPS_MAX && !store.isLocal) {
+  if (values.length > LOOKUPS_MAX && !store.stored.isLocal) {
     const wanted = new Set(values.map(identityOf));
     return (yield* guardedRows(store, child.name)).flatMap((batch) =>
       child.rowsOf(batch, (cells) => {

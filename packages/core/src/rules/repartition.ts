@@ -42,7 +42,7 @@ const CONVERTED_ROWS_MAX = 1_500_000;
 const CONVERTED_MEBIBYTES_MAX = 128;
 
 function* refuseLarge(store: RuleStore, name: string, next: Partitioning | undefined): Flow<void> {
-  const size = yield* wait(store.sizeToConvert?.(name));
+  const size = yield* wait(store.stored.sizeToConvert?.(name));
   if (size === undefined) return;
   const copies = next?.by.length === 0 ? next.count : 1;
   const [rows, mebibytes] = [copies * size.rows, Math.ceil((copies * size.bytes) / 2 ** 20)];

@@ -1,6 +1,7 @@
 /** The writes of `tx.table` under the rules of a table. Each changes nothing if it fails. */
 
 import { type Flow, run, wait } from "../access/flow.ts";
+import { changeOf, checkUnique, tryInsert } from "../access/row-writes.ts";
 import type { TableAccess } from "../access/table-access.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
@@ -8,7 +9,6 @@ import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
-import { checkUnique } from "../row-api/table-ranges.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -123,22 +123,13 @@ function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells:
 /** Returns false if the key is taken. */
 function tryAdding({ write, cells, isInsert }: NewRow, open: TableAccess): boolean {
   const row = pendingRow(write, write.table.primary.keyOf(cells)!, cells);
-  if (isInsert) {
-    if (open.find(row.key!, true) !== undefined) return false;
-    checkUnique(open, row.key!, cells, undefined);
-    row.origin = "insert";
-  }
+  if (isInsert) return tryInsert(open, row, write.policy);
   open.write(row, write.policy);
   return true;
 }
 
-function pendingRow(
-  { policy, nullFields }: RowWrite,
-  key: KeyValue,
-  cells: Cells | undefined,
-  rowId = -1,
-): PendingRow {
-  const row = new PendingRow(key, cells, rowId, policy.onConflict as RowResolution);
+function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cells | undefined): PendingRow {
+  const row = new PendingRow(key, cells, -1, policy.onConflict as RowResolution);
   if (nullFields !== undefined) row.nullFields = nullFields;
   return row;
 }
@@ -231,13 +222,12 @@ function writeChange({ write, key, cells, checksUnique }: RowChange, open: Table
     : undefined;
   const now = old && withMissingCells(cells, old);
   // The message shows the key too.
-  if (now !== undefined && !table.passesChecks(now)) table.check(completed(cells, open, found));
+  if (now !== undefined && !table.passesChecks(now))
+    table.check(withMissingCells(cells, cellsOf(open.table, found)));
   if (checksUnique && open.table.hasUniqueCell(cells)) checkUnique(open, key, cells, found);
-  const isWhole = open.writesWholeRows || policy.onConflict === "replace" || policy.onConflict === "append";
-  open.write(
-    pendingRow(write, key, isWhole ? completed(cells, open, found) : cells, open.rowIdOf(found)),
-    policy,
-  );
+  const row = changeOf(open, key, cells, found, policy);
+  if (write.nullFields !== undefined) row.nullFields = write.nullFields;
+  open.write(row, policy);
   if (now === undefined) return;
   obligations.addRow(table, now, old);
   store.sequences.noteChange(table, now, old!);
@@ -253,10 +243,6 @@ function someCells({ table }: TableAccess, found: Found, positions: readonly num
   const cells = new Array<Cell | undefined>(table.schema.fields.length);
   for (let i = 0; i < positions.length; i++) cells[positions[i]!] = table.rows.cell(found, positions[i]!);
   return cells;
-}
-
-function completed(cells: Cells, open: TableAccess, found: Found): Cells {
-  return withMissingCells(cells, cellsOf(open.table, found));
 }
 
 export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {

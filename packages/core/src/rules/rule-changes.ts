@@ -55,9 +55,9 @@ export function* defineRules(
   const isGone = (column: string) =>
     change.reusesNames !== true && before?.definition?.retiredColumns.includes(column) === true;
   // A new sequence is told the values in the transaction. Committed rows are searched at first use (TB-29).
-  const isOwn = store.hasReplaced(name);
+  const isOwn = store.guards.hasReplaced(name);
   const newId = (column: string) =>
-    newSequenceId(store.uniqueName(), isOwn || before?.schema.names.includes(column) !== true);
+    newSequenceId(store.guards.uniqueName(), isOwn || before?.schema.names.includes(column) !== true);
   const defaults = mergedDefaults(
     stored.defaults,
     wanted.defaults.filter(({ column }) => !isGone(column)),
@@ -327,7 +327,7 @@ function alteredRules(
     // A new id leaves the blocks behind that others have reserved.
     .map((each) =>
       starts.has(each.column)
-        ? { ...each, start: starts.get(each.column)!, id: newSequenceId(store.uniqueName(), true) }
+        ? { ...each, start: starts.get(each.column)!, id: newSequenceId(store.guards.uniqueName(), true) }
         : each,
     );
   const [references, checks] = [rules.references.filter(isKept), rules.checks.filter(isKept)];

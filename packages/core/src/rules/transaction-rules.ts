@@ -6,28 +6,29 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import { type Flow, run, wait } from "../access/flow.ts";
 import type { TableAccess } from "../access/table-access.ts";
+import type { TableGuards } from "../access/table-guards.ts";
+import type { TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { tableOfKey } from "../partition-key.ts";
-import type { BatchChanges, CascadeCount, RuleKeeper } from "../row-api/rule-keeper.ts";
+import type { BatchChanges } from "../partitions/write-rows.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
-import { CascadeCounts } from "./cascade-counts.ts";
+import { type CascadeCount, CascadeCounts } from "./cascade-counts.ts";
 import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
 import { drawFree, skipTaken } from "./free-values.ts";
 import { largestIn, largestStored } from "./largest-values.ts";
-import { PartitionedStore, type StoredTables } from "./partitioned-store.ts";
 import { type Obligation, Obligations } from "./references.ts";
 import { addRow, deleteRow, deleteRows, type RowWrite, updateRow, upsertRow } from "./row-writes.ts";
 import { alterRules, defineRules } from "./rule-changes.ts";
-import { atomically, policyFor, tableIn } from "./rule-store.ts";
+import { atomically, policyFor, RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
 import { type Filler, RuledTable } from "./ruled-table.ts";
 import {
   dropTable,
@@ -40,18 +41,25 @@ import {
   verifyRestored,
 } from "./whole-tables.ts";
 
-/** @internal */
-export class TransactionRules<S extends StoredTables = StoredTables> implements RuleKeeper {
-  readonly store: PartitionedStore<S>;
+/**
+ * Each method changes nothing if it fails. If it returns a promise, the transaction's later operations have
+ * to wait for that. The methods for single rows take a declared table or one of its partitions, and have read
+ * their arguments when they return.
+ *
+ * @internal
+ */
+export class TransactionRules {
+  readonly store: RuleStore;
   readonly #obligations: Obligations;
   /** If so, no reference has changed since its obligations were added. */
   #hasOnlyRowWrites = true;
 
-  constructor(stored: S) {
-    this.store = new PartitionedStore(stored);
+  constructor(stored: TableStore, guards: TableGuards, sequences: SequenceUse) {
+    this.store = new RuleStore(stored, guards, sequences);
     this.#obligations = new Obligations(this.store);
   }
 
+  /** Returns the key if one of its columns has a default. */
   insert(
     open: TableAccess,
     binding: CellBinding,
@@ -63,12 +71,12 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     const { fillers, mayOmit, hasKeyDefault } = write.table.defaultsFor(binding.type);
     const cells = binding.cellsOfGiven(row, table.name, mayOmit);
     try {
-      const added = addRow(write, cells, fillers, true, this.store.isLocal ? open : undefined);
+      const added = addRow(write, cells, fillers, true, this.store.stored.isLocal ? open : undefined);
       if (added instanceof Promise)
         return keyOnceAdded(this.#noting(table.name, added), binding, hasKeyDefault);
       return hasKeyDefault ? binding.givenKeyOf(added) : undefined;
     } catch (error) {
-      throw this.store.noteRefusal(table.name, error);
+      throw this.store.stored.noteRefusal(table.name, error);
     }
   }
 
@@ -93,7 +101,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
       const updated = updateRow(write, wanted, cells, open);
       return updated instanceof Promise ? this.#noting(table.name, updated) : updated;
     } catch (error) {
-      throw this.store.noteRefusal(table.name, error);
+      throw this.store.stored.noteRefusal(table.name, error);
     }
   }
 
@@ -115,12 +123,14 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#write(name, policy, (write) => addBatch(write, rows, isUpsert), plain, rows);
   }
 
+  /** @param rows undefined drops the table */
   put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): MaybePromise<void> {
     if (rows === undefined) return this.#atomically(name, dropTable(this.store, name, options));
     const plain = () => this.store.put(name, rows, options);
-    return this.#write(name, this.store.policy, (write) => putBatch(write, rows, options), plain);
+    return this.#write(name, this.store.stored.policy, (write) => putBatch(write, rows, options), plain);
   }
 
+  /** Replaces the rows that a statement has read. @param changes have no rows to put if these are many */
   replaceRows(
     name: string,
     before: RecordBatch,
@@ -129,7 +139,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
   ): MaybePromise<void> {
     return this.#write(
       name,
-      this.store.policy,
+      this.store.stored.policy,
       (write) => replaceBatch(write, before, after, changes),
       () => {
         throw new KhonsuError(
@@ -158,10 +168,6 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#atomically(name, defineRules(this.store, name, change, wanted));
   }
 
-  guard(key: string): void {
-    this.store.guardRules(key);
-  }
-
   alter(name: string, options: AlterOptions): MaybePromise<void> {
     return this.#atomically(name, alterRules(this.store, name, options));
   }
@@ -170,6 +176,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#atomically(name, rewriteTable(this.store, name, rows, key));
   }
 
+  /** @param names at least one */
   truncate(names: readonly string[]): MaybePromise<void> {
     return this.#atomically(names[0]!, truncateTables(this.store, names));
   }
@@ -184,18 +191,21 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#atomically(from, rename());
   }
 
+  /** Verifies the references that the writes so far have left open. */
   verify(skipsDeferred: boolean): MaybePromise<void> {
     const obligations = this.#obligations;
     const isVerified = obligations.size === 0 || (this.#hasOnlyRowWrites && obligations.verifyAtOnce());
     return isVerified ? undefined : run(obligations.verify(0, skipsDeferred));
   }
 
+  /** Returns a function that tells what the writes since this call have cascaded to, even if they failed. */
   countCascades(): () => CascadeCount[] {
     const counts = new CascadeCounts();
     this.store.cascades = counts;
     return () => counts.list();
   }
 
+  /** Verifies all open references, and raises the marks of sequences above the explicit values. */
   prepareCommit(): MaybePromise<void> {
     const verifying = this.verify(false);
     const { store } = this;
@@ -207,10 +217,12 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     return this.#atomically(name, verifyRestored(this.store, name));
   }
 
+  /** Raises the sequences of a restored table above its rows. */
   raiseRestored(name: string): MaybePromise<void> {
     return run(raiseRestored(this.store, name));
   }
 
+  /** @param rows those that get the column, or only their number */
   generate(name: string, column: string, rows: RecordBatch | number): MaybePromise<Data> {
     return this.#withDefault(name, column, (table, filler) =>
       generatedColumn(this.store, table, filler, rows),
@@ -223,6 +235,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     );
   }
 
+  /** Makes a sequence continue above the values of these rows, and the stored ones that they could meet. */
   skipValues(name: string, column: string, rows: RecordBatch): MaybePromise<void> {
     return this.#withDefault(name, column, (table, filler) => {
       if (filler.sequence === undefined) return undefined;
@@ -232,6 +245,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     });
   }
 
+  /** The least value of a sequence above those of all rows. Undefined if the table has none with this id. */
   aboveStored(name: string, sequenceId: string): MaybePromise<number | undefined> {
     const { store } = this;
     function* search(): Flow<number | undefined> {
@@ -281,7 +295,7 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
     const table = RuledTable.of(tableOfKey(name), schema, definition!);
     assertKeyedBy(definition, table.keyColumn, type.keyColumn, name);
     // A `SpreadTable` guards the partitions that it opens.
-    if (name !== table.name || definition!.partitioning === undefined) store.guardRules(name);
+    if (name !== table.name || definition!.partitioning === undefined) store.guards.guardRules(name);
     const holder = name === table.name ? table : RuledTable.of(name, schema, definition!);
     return {
       store,
@@ -332,12 +346,12 @@ export class TransactionRules<S extends StoredTables = StoredTables> implements 
       const result = run(flow);
       return result instanceof Promise ? this.#noting(name, result) : result;
     } catch (error) {
-      throw this.store.noteRefusal(name, error);
+      throw this.store.stored.noteRefusal(name, error);
     }
   }
 
   #noting<T>(name: string, result: Promise<T>): Promise<T> {
-    return result.catch((error: unknown) => Promise.reject(this.store.noteRefusal(name, error)));
+    return result.catch((error: unknown) => Promise.reject(this.store.stored.noteRefusal(name, error)));
   }
 }
 

@@ -6,19 +6,27 @@
 import type { RecordBatch } from "apache-arrow";
 import { type Flow, run, wait } from "../access/flow.ts";
 import type { Cells } from "../engine/cells/cell.ts";
-import { internalsOf } from "../row-api/transaction-internals.ts";
 import { SEQUENCES } from "../system-tables.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
+import type { TransactionContext } from "../transaction/transaction-context.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
 import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
 import { raisedMarks } from "./sequence-marks.ts";
 import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
 
+/** Calls `TransactionRules.aboveStored` in another transaction. */
+type AboveStored = (
+  tx: TransactionContext,
+  table: string,
+  sequenceId: string,
+) => MaybePromise<number | undefined>;
+
 /** @internal */
 export class TransactionSequences implements SequenceUse {
   readonly #sequences: Sequences;
   readonly #commit: OwnCommit;
+  readonly #aboveStored: AboveStored;
   /** The largest explicit values that the stored marks may not have passed. */
   #explicit: Map<Counter, number> | undefined = undefined;
   /** Sequences that may never have been told the values which the transaction removes, with their tables. */
@@ -28,9 +36,10 @@ export class TransactionSequences implements SequenceUse {
   /** The ids of the sequences for which `noteAllKnown` was called. */
   #allKnown: Set<string> | undefined = undefined;
 
-  constructor(sequences: Sequences, commit: OwnCommit) {
+  constructor(sequences: Sequences, commit: OwnCommit, aboveStored: AboveStored) {
     this.#sequences = sequences;
     this.#commit = commit;
+    this.#aboveStored = aboveStored;
   }
 
   draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number> {
@@ -68,7 +77,7 @@ export class TransactionSequences implements SequenceUse {
     }
   }
 
-  noteAllKnown({ writes }: RuleStore, { sequence }: SequenceFiller): void {
+  noteAllKnown({ stored: { writes } }: RuleStore, { sequence }: SequenceFiller): void {
     this.#allKnown = (this.#allKnown ?? new Set()).add(sequence.id);
     if (writes.savepoints > 0) writes.onRollback(() => this.#allKnown!.delete(sequence.id));
   }
@@ -97,7 +106,7 @@ export class TransactionSequences implements SequenceUse {
     for (const [filler, table] of this.#removed ?? []) yield* wait(this.#raiseOnce(table, filler));
     if (this.#explicit === undefined || this.#explicit.size === 0) return;
     // One that drops all tables and creates them again would lose to its own reservation in each attempt.
-    if (store.dependsOn(SEQUENCES)) return yield* raiseAmongWrites(store, this.#explicit);
+    if (store.guards.dependsOn(SEQUENCES)) return yield* raiseAmongWrites(store, this.#explicit);
     for (const [counter, value] of this.#explicit) yield* wait(counter.raiseAbove(value, this.#commit));
   }
 
@@ -120,9 +129,7 @@ export class TransactionSequences implements SequenceUse {
   #raiseOnce(table: string, { sequence }: SequenceFiller): MaybePromise<void> {
     return this.#sequences
       .counterOf(sequence)
-      .raiseOnce(this.#commit, (tx) =>
-        internalsOf(tx).withRules!((rules) => rules.aboveStored(table, sequence.id)),
-      );
+      .raiseOnce(this.#commit, (tx) => this.#aboveStored(tx, table, sequence.id));
   }
 }
 

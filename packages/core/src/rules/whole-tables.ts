@@ -1,6 +1,7 @@
 /** Drops, empties, replaces, restores and renames tables that have rules or get them (TB-26, TB-27). */
 import type { RecordBatch } from "apache-arrow";
 import { type Flow, wait } from "../access/flow.ts";
+import { ALL_ROWS } from "../access/table-guards.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
@@ -12,10 +13,9 @@ import { layoutOf } from "../table/partition-layout.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
 import { largestIn, largestOf, largestStored } from "./largest-values.ts";
-import type { PartitionedStore } from "./partitioned-store.ts";
 import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";
 import { checkFit, indexesFor, linkParents, setRules } from "./rule-changes.ts";
-import { ALL_ROWS, guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
+import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import type { RuledTable } from "./ruled-table.ts";
 
 export function* dropTable(store: RuleStore, name: string, options: WriteOptions | undefined): Flow<void> {
@@ -149,7 +149,7 @@ export function* rewriteTable(
  * target. A marker is restored first, and then each of its partitions, which get its definition (PT-2).
  */
 export function* restoreTable(
-  store: PartitionedStore,
+  store: RuleStore,
   name: string,
   rows: RecordBatch,
   definition: TableDefinition | undefined,
@@ -166,9 +166,9 @@ export function* restoreTable(
 }
 
 /** Nothing could read or drop a partition without its marker. */
-function* definitionOfMarker({ stored }: PartitionedStore, partition: string): Flow<TableDefinition> {
+function* definitionOfMarker(store: RuleStore, partition: string): Flow<TableDefinition> {
   const name = tableOfKey(partition);
-  const definition = (yield* wait(stored.metadata(name)))?.definition;
+  const definition = (yield* wait(store.metadataOfKey(name)))?.definition;
   if (layoutOf(name, definition)?.keys.includes(partition) === true) return definition!;
   const why = "it was dropped or changed during the restore. Restore it again from the beginning";
   throw new KhonsuError("KHONSU_INVALID_OPTION", `Cannot restore ${JSON.stringify(name)}: ${why}`);

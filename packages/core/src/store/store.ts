@@ -8,6 +8,7 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { awaitChange, type LiveHost } from "../live/live-host.ts";
 import type { LiveOptions, LiveQuery } from "../live/live-options.ts";
 import { live } from "../live/live-query.ts";
+import { aboveStored } from "../row-api/transaction-internals.ts";
 import { type OwnCommit, Sequences } from "../rules/sequences.ts";
 import { TransactionRules } from "../rules/transaction-rules.ts";
 import { TransactionSequences } from "../rules/transaction-sequences.ts";
@@ -43,7 +44,8 @@ import { type LoadedStore, loadStore } from "./load-store.ts";
 import type { LeakReport, OpenOptions } from "./open-options.ts";
 import { Publication } from "./publication.ts";
 import { CommitCounters, type Stats } from "./stats.ts";
-import { certifyRules, EmbeddedRuleStore } from "./tables/embedded-guards.ts";
+import { certifyRules, EmbeddedGuards } from "./tables/embedded-guards.ts";
+import { EmbeddedTables } from "./tables/embedded-tables.ts";
 import { Transaction } from "./transaction.ts";
 
 const NO_OPTIONS: TransactOptions = {};
@@ -322,8 +324,9 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   }
 
   newRules(state: TransactionState): TransactionRules {
-    const sequences = new TransactionSequences(this.#sequences, this.#reserve);
-    return new TransactionRules(new EmbeddedRuleStore(state, sequences));
+    const sequences = new TransactionSequences(this.#sequences, this.#reserve, aboveStored);
+    const tables = new EmbeddedTables(state);
+    return new TransactionRules(tables, new EmbeddedGuards(state, tables), sequences);
   }
 
   /** It need not wait for the storage, which writes this commit before any that uses the values (TB-20). */

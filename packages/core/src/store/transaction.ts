@@ -19,15 +19,17 @@ import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { checkKey, checkTableKey } from "../key.ts";
 import { tableOfKey } from "../partition-key.ts";
 import { listWithPartitions } from "../partitions/partitioned-values.ts";
+import { SpreadTable } from "../partitions/spread-table.ts";
 import { BatchTable } from "../row-api/batch-table.ts";
 import { KeyedTable, rowPolicy } from "../row-api/keyed-table.ts";
-import { needsRules, type RuleKeeper } from "../row-api/rule-keeper.ts";
 import type { TransactionInternals } from "../row-api/transaction-internals.ts";
 import type { TableValues, Unchecked } from "../row-codec/index-values.ts";
 import { ownRowType } from "../row-codec/own-row-type.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
+import { needsRules } from "../rules/needs-rules.ts";
+import type { TransactionRules } from "../rules/transaction-rules.ts";
 import { isGuarded, type TableDefinition } from "../table/definition.ts";
 import { FIRST, LAST } from "../table/index-range.ts";
 import { notForPartitions } from "../table/partition-layout.ts";
@@ -65,15 +67,9 @@ import type { TransactionState } from "../transaction/transaction-state.ts";
 import { ensure, put, stepsOf } from "../transaction/writes.ts";
 import { append, upsert } from "./tables/added-rows.ts";
 import { changeDefinition } from "./tables/definition-writes.ts";
-import { replaceTable } from "./tables/embedded-guards.ts";
-import {
-  ownLayout,
-  readRows,
-  rulesOf,
-  spreadTable,
-  withPartitionRows,
-} from "./tables/embedded-partitions.ts";
-import { EMBEDDED_TABLES, embeddedBatches, readMetadata, storedRowType } from "./tables/embedded-tables.ts";
+import { embeddedBatches } from "./tables/embedded-batches.ts";
+import { ownLayout, readRows, rulesOf, withPartitionRows } from "./tables/embedded-partitions.ts";
+import { EmbeddedTables, readMetadata, storedRowType } from "./tables/embedded-tables.ts";
 import { OpenTable } from "./tables/open-table.ts";
 import { TransactionHandle } from "./transaction-handle.ts";
 
@@ -317,7 +313,14 @@ export class Transaction
     state.checkUsable(this.#scope);
     checkTableKey(key);
     const used = type ? ownRowType(type) : storedRowType(state, key);
-    return new KeyedTable(EMBEDDED_TABLES, state, this.#scope, key, used, rowPolicy(state.policy, options));
+    return new KeyedTable(
+      new EmbeddedTables(state),
+      state,
+      this.#scope,
+      key,
+      used,
+      rowPolicy(state.policy, options),
+    );
   }
 
   /**
@@ -380,7 +383,7 @@ export class Transaction
       return metadata && describeTable(metadata, readContents(state, this.#scope, key, true)!.numRows);
     const layout = ownLayout(state, key);
     const open = layout
-      ? spreadTable(state, layout)
+      ? SpreadTable.open(new EmbeddedTables(state), layout)
       : OpenTable.of(state, key, metadata.keyColumn, metadata.schema);
     const rowCount = open.count(0, { index: "", low: FIRST, high: LAST });
     // Buffered deletions have columns, but create no table.
@@ -392,7 +395,12 @@ export class Transaction
   batchTable(key: string): BatchTable {
     this.#state.checkUsable(this.#scope);
     checkKey(key);
-    return new BatchTable(this, key, embeddedBatches(this.#state, this.#scope, key));
+    return new BatchTable(
+      this,
+      key,
+      new EmbeddedTables(this.#state),
+      embeddedBatches(this.#state, this.#scope, key),
+    );
   }
 
   /** @internal */
@@ -410,11 +418,11 @@ export class Transaction
     const batch = toRecordBatch(rows);
     if (isGuarded(definition) || needsRulesIn(state, key))
       rulesOf(state).replaceTable(key, batch, definition, options, isRestore);
-    else replaceTable(state, key, batch, definition, options);
+    else new EmbeddedTables(state).replaceTable(key, batch, definition, options);
   }
 
   /** @internal */
-  withRules<T>(use: (rules: RuleKeeper) => MaybePromise<T>): MaybePromise<T> {
+  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T> {
     this.#state.checkWritable(this.#scope);
     return use(rulesOf(this.#state));
   }

@@ -5,7 +5,7 @@
 import type { MaybePromise, WantedPartitioning } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { andThen } from "@khonsu/core/internal";
-import { doRowsFit, joinPartitions, layoutOf, type PartitionLayout } from "@khonsu/core/tables";
+import { doRowsFit, joinPartitions, keysToRead, layoutOf, type PartitionLayout } from "@khonsu/core/tables";
 import { chunksOf, type KeyValue, type StoredValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { isPresent } from "../read-log.ts";
@@ -37,14 +37,12 @@ export function rowOfTable(
   name: string,
   { keyColumn, partitioning, schema }: RowColumns,
   row: KeyValue,
-  isLookup = false,
 ): MaybePromise<FoundRow | undefined> {
   return readTable<FoundRow>(state, {
     name,
     wanted: partitioning,
     numberIn: (layout) => layout.numberOfKey(keyColumn, row),
-    read: (key) =>
-      findRow(state, key, keyColumn, certainOwnMetadata(state, key)?.schema ?? schema, row, isLookup),
+    read: (key) => findRow(state, key, keyColumn, certainOwnMetadata(state, key)?.schema ?? schema, row),
     join: (parts) => parts.find(({ cells }) => cells !== undefined) ?? parts[0]!,
   });
 }
@@ -90,8 +88,7 @@ function readTable<T>(state: ClusterState, read: TableRead<T>): MaybePromise<T |
     );
   }
   const { layouts } = state;
-  const number = read.numberIn(layout);
-  const keys = number === undefined && !layout.isCopied ? layout.keys : [layouts.partition(layout, number)];
+  const keys = keysToRead(layouts, layout, read.numberIn(layout));
   const isOwn = state.writes.get(name)?.ownsDefinition === true;
   const fits = (key: string) =>
     isOwn || !state.tables.isKnown(key) || layout.fits(state.tables.known(key)?.definition);

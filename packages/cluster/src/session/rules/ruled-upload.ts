@@ -71,8 +71,7 @@ export class CheckedUpload {
   async accept(batch: RecordBatch): Promise<RecordBatch> {
     const { table } = this.batches;
     const complete = (tx: TransactionContext) =>
-      internalsOf(tx).withRules!(async (keeper) => {
-        const rules = keeper as TransactionRules;
+      internalsOf(tx).withRules!(async (rules) => {
         requireSameRules(table.name, table, (await rules.store.metadata(table.name))?.definition);
         return await rules.complete(table, batch);
       });
@@ -113,7 +112,7 @@ export async function loadByRules(
   const options = table?.isStrict === true ? ({ ...given, onConflict: "fail" } as const) : given;
   if (mode === "write") await store.put(key, empty, options);
   else {
-    const policy = (mode === "upsert" ? upsertPolicy : mergePolicy)(store.policy, options);
+    const policy = (mode === "upsert" ? upsertPolicy : mergePolicy)(store.stored.policy, options);
     if (sender.layout === undefined) await store.add(key, empty, policy, mode === "upsert");
     else {
       const parts = new Map(Array.from(sender.sent.keys(), (partition) => [partition, empty]));

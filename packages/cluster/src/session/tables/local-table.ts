@@ -1,9 +1,3 @@
-/**
- * A declared table that a replica in this process has as of the transaction's snapshot (TX-67). `KeyedTable`
- * reads it as in the embedded store: by row ids, without copies and without waiting. Writes stay in the
- * transaction's buffer, since only an applied entry changes the table.
- */
-import { KeyedTable, type Row } from "@khonsu/core";
 import {
   completeRow,
   countRows,
@@ -24,15 +18,13 @@ import {
   heapOfRows,
   type IndexQuery,
   type IndexRange,
-  isSameKeyName,
   layoutOf,
   rangeRead,
   type SomeRowType,
   type TableAccess,
   type TableMetadata,
-  type TableSource,
 } from "@khonsu/core/tables";
-import type { ConflictPolicy, RowPolicy } from "@khonsu/core/transactions";
+import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { KeyValue, Rows } from "@khonsu/core/values";
 import type { LocalValue } from "../../ports/shard-access.ts";
 import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
@@ -48,21 +40,12 @@ import { MissingRead, TableOperation } from "./table-operation.ts";
 /** A partial record has a limited size, and beyond it whole rows cost a shard less than partial ones. */
 const PARTIAL_ROWS_MAX = 2048;
 
-type Handle = KeyedTable<Row, string, unknown>;
-
-/** The handle for a row type. Undefined if the table has to be reached as by any client. */
-export function localHandle(
-  state: ClusterState,
-  name: string,
-  type: SomeRowType,
-  policy: RowPolicy,
-): Handle | undefined {
-  return begun(state, name)?.handleFor(type, policy);
-}
-
-/** The table for one operation by its own key, or undefined as for `localHandle`. */
-export function localTable(state: ClusterState, name: string): TableAccess | undefined {
-  return begun(state, name);
+/** The table for one operation by its own key. Undefined if it has to be reached as by any client. */
+export function localTable(state: ClusterState, name: string): LocalTable | undefined {
+  if (!state.hasFinalSnapshot) return undefined;
+  let table = state.localTables?.get(name) as LocalTable | undefined;
+  if (table?.value.isKept() !== true) table = LocalTable.open(state, name);
+  return table?.begin() === true ? table : undefined;
 }
 
 /**
@@ -79,30 +62,6 @@ export function awaitLocalSnapshot(state: ClusterState, name: string): void {
 
 function wholeTable(key: string): RowsRead {
   return { key, keyColumn: "", rows: [], query: WHOLE_TABLE_QUERY };
-}
-
-function begun(state: ClusterState, name: string): LocalTable | undefined {
-  if (!state.hasFinalSnapshot) return undefined;
-  let table = state.localTables?.get(name) as LocalTable | undefined;
-  if (table?.value.isKept() !== true) table = LocalTable.open(state, name);
-  return table?.begin() === true ? table : undefined;
-}
-
-const sourceOf = (table: LocalTable): TableSource<TableOperation> => ({
-  open: () => table,
-  declared: () => table.metadata,
-  layout: () => undefined,
-  rules: ({ state }) => state.rules,
-  batches: notLocal,
-  define: notLocal,
-  partition: notLocal,
-  spread: notLocal,
-});
-
-function notLocal(): never {
-  throw new Error(
-    "Invariant: the handle of a local table only reads and writes the rows of one declared key",
-  );
 }
 
 function lacksCells({ cells }: PendingRow): boolean {
@@ -130,7 +89,6 @@ class LocalTable implements TableAccess {
   #readRows: Map<KeyValue, unknown> | undefined = undefined;
   /** The revision of the buffer at which `#readRows` had all its rows that lack cells. */
   #notedAt = -1;
-  #handle: { readonly type: SomeRowType; readonly policy: RowPolicy; readonly table: Handle } | undefined;
 
   private constructor(state: ClusterState, name: string, value: LocalValue, rows: Rows) {
     const { definition, keyColumn } = value.value;
@@ -182,16 +140,6 @@ class LocalTable implements TableAccess {
     return true;
   }
 
-  /** Undefined unless the type has the table's key. */
-  handleFor(type: SomeRowType, policy: RowPolicy): Handle | undefined {
-    if (this.#handle?.type !== type || this.#handle.policy !== policy) {
-      if (!isSameKeyName(type.keyColumn, this.#columns.keyColumn)) return undefined;
-      const table = new KeyedTable(sourceOf(this), this.#operation, 0, this.#name, type as never, policy);
-      this.#handle = { type, policy, table: table as Handle };
-    }
-    return this.#handle.table;
-  }
-
   get hasRules(): boolean {
     return this.metadata.definition!.rules !== undefined;
   }
@@ -207,7 +155,7 @@ class LocalTable implements TableAccess {
     this.#asClient().noteRowType(type);
   }
 
-  /** As in `ShardTable`. */
+  /** Returns the error unchanged. The caller records its reads, since opening a table can fail too. */
   noteRefusal(error: unknown): unknown {
     return error;
   }

@@ -11,6 +11,7 @@ import { toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import { NULLABILITY_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { needsUpgrade } from "../reported-versions.ts";
 import { applyIntent, type Intent, mergeOf, replacesValue, rowStepOf } from "../write-intent.ts";
 import { emptyTableOf, ownIntent, ownMetadata } from "./own-metadata.ts";
 
@@ -95,4 +96,9 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
   if (state.writes.savepoints > 0)
     state.writes.onRollback(() => (write!.isReadBack ||= buffer.rows.some(({ isReadBack }) => isReadBack)));
   return new MergeOperation(key, buffer);
+}
+
+/** @throws ClusterError unless all replicas of the key's shard have this feature version */
+export async function requireVersion(state: ClusterState, key: string, version: number): Promise<void> {
+  if (!(await state.tables.hasVersion(key, version, true))) throw needsUpgrade(key);
 }

@@ -1,86 +1,46 @@
-/** The reads and writes of `BatchTable` in a transaction on a cluster. */
+/** What `BatchTable` needs from a transaction on a cluster beyond its `TableStore`. */
 import {
   appendedDifference,
   type BatchAccess,
-  batchOfProjected,
   definitionOf,
-  SpreadTable,
+  type FindRows,
   type TableVersion,
-  writeRows,
   writtenDifference,
   writtenKeys,
 } from "@khonsu/core/tables";
-import { rowPolicy } from "@khonsu/core/transactions";
-import { concatWidening, type KeyValue, type Rows } from "@khonsu/core/values";
+import type { KeyValue, Rows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
-import { spreadTable } from "../partitions/open-partition.ts";
 import { describingKey, metadataOfTable } from "../partitions/table-metadata.ts";
-import { rowOfTable, valueOfTable } from "../partitions/table-values.ts";
+import { valueOfTable } from "../partitions/table-values.ts";
 import { mergeOf } from "../write-intent.ts";
 import { certainOwnMetadata } from "./own-metadata.ts";
-import { ShardTable } from "./shard-table.ts";
-import { TableOperation } from "./table-operation.ts";
 
-/** `BatchTable` reads rows only after `metadata` has found the table. */
 export function shardBatches(state: ClusterState, scope: number, key: string): BatchAccess {
   const { operations } = state;
-  const policy = rowPolicy(state.policy, undefined);
-  const schemaOf = () => certainOwnMetadata(state, describingKey(state, key))!.schema;
   const keysOf = () => [key, ...(state.layoutOf(key)?.keys ?? [])];
-  const find: BatchAccess["find"] = async (keyColumn, keys, isLookup) => {
-    const reads = keys.map((row) =>
-      operations.read(async () => rowOfTable(state, key, { keyColumn, schema: schemaOf() }, row, isLookup)),
-    );
-    const found = (await Promise.all(reads)).filter((row) => row?.cells !== undefined);
-    // Under read committed the columns may change between two rows.
-    const parts = Map.groupBy(found, (row) => row!.schema);
-    const batches = Array.from(parts, ([schema, rows]) =>
-      batchOfProjected({ schema, rows: rows.map((row) => row!.cells!), sources: [] }),
-    );
-    return batches.length === 0 ? undefined : concatWidening(batches);
-  };
   return {
-    defaultKey: policy.keyColumn,
-    isLocal: false,
-    heap: state.host,
     isWritten: () => keysOf().some((each) => state.writes.get(each) !== undefined),
-    layout: () => state.layoutOf(key),
-    partition: (layout, number) => state.layouts.partition(layout, number),
     keepsInferredKeys: () => state.supportsTables(key),
+    schema: () => certainOwnMetadata(state, describingKey(state, key))!.schema,
     metadata: () =>
       operations.modify(
         async () => metadataOfTable(state, key),
         (metadata) => metadata,
       ),
-    noteHeadRead: () => {
+    noteMetadataRead: () => {
       if (state.status === "open") state.tables.noteDefinitionRead(describingKey(state, key));
     },
-    find,
-    select: (keyColumn, query, isLookup, within) =>
-      new TableOperation(state).finish((operation) => {
-        const layout = state.layoutOf(key);
-        const open = layout
-          ? spreadTable(operation, layout, { keyColumn })
-          : new ShardTable(operation, key, keyColumn, schemaOf());
-        const index = open.table.indexNumber(query.index);
-        const rows =
-          open instanceof SpreadTable
-            ? open.select(index, query, isLookup, within)
-            : open.select(index, query, isLookup);
-        return batchOfProjected({ schema: open.table.schema, rows, sources: [] });
-      }),
-    readAll: (isLookup) => operations.read(() => valueOfTable(state, key, isLookup)),
+    readValue: (isLookup) => operations.read(() => valueOfTable(state, key, isLookup)),
     verify: () =>
       operations.read(async () => {
         for (const value of await Promise.all(keysOf().map((each) => state.value(each, true))))
           if (definitionOf(value) !== undefined) (value as Rows).verify(key);
       }),
-    changesSince: (since) => changesSince(state, key, since, find),
-    write: (keyColumn, schema, changes) => {
+    changesSince: (since, find) => changesSince(state, key, since, find),
+    read: (start) => operations.read(async () => start()),
+    write: (apply) => {
       state.checkWritable(scope);
-      const open = () => new ShardTable(new TableOperation(state), key, keyColumn, schema);
-      const write = () => writeRows(open(), changes, policy, state.writes);
-      operations.write(() => state.tables.checking(key, write));
+      operations.write(() => state.tables.checking(key, apply));
     },
   };
 }
@@ -89,7 +49,7 @@ async function changesSince(
   state: ClusterState,
   key: string,
   since: number | undefined,
-  find: BatchAccess["find"],
+  find: FindRows,
 ): Promise<TableVersion | undefined> {
   const found = await state.operations.read(async () => {
     // Under read committed a later write has to be based on the rows that were read (RW-11).
@@ -112,7 +72,7 @@ async function changesSince(
   if (found?.seen === undefined || found.own === undefined) return found?.seen;
   const { positions, schema } = found.seen;
   const { appended, isCurrent, keyColumn, keys } = found.own;
-  const findOwn = (some: readonly KeyValue[]) => find(keyColumn, some, true);
+  const findOwn = (some: readonly KeyValue[]) => find(keyColumn, some);
   const own =
     appended ?? (positions && (await writtenDifference(keys!, positions, { keyColumn, schema }, findOwn)));
   // The program may have written the table meanwhile.

@@ -137,7 +137,6 @@ export class ShardTable implements TableAccess {
     return -1;
   }
 
-  /** An operation looks up one key only, so later attempts find its result under a fixed name. */
   find(key: KeyValue, isLookup = false): CellRow | undefined {
     const { keyColumn, schema } = this.table;
     // Only a committed row brings the constraints with it.
@@ -147,7 +146,7 @@ export class ShardTable implements TableAccess {
     const isUnchecked = own !== undefined && own.cells === undefined && !this.#isKnown;
     const seen = isUnchecked ? this.#state.tables.seen(this.#name) : undefined;
     if (seen !== undefined) this.#expect(seen.schema);
-    const found = this.#operation.awaited("row", () =>
+    const found = this.#operation.awaited(typeof key === "string" ? `row ${key}` : key, () =>
       findRow(this.#state, this.#name, keyColumn, schema, key, isLookup),
     );
     this.#operation.checkLayout(this.#name, found === undefined);
@@ -403,7 +402,8 @@ export async function ownRowCount(
   const hasRanges =
     metadata?.definition !== undefined && isByRow(state.writes.get(key)?.intent, metadata.keyColumn!);
   if (!hasRanges || state.isolation === "read-committed") return (await state.value(key, true))?.numRows;
-  return new TableOperation(state).finish((operation) =>
+  const operation = new TableOperation(state);
+  return operation.finish(() =>
     new ShardTable(operation, key, metadata.keyColumn!, metadata.schema).count(0, WHOLE_TABLE),
   );
 }

@@ -1,12 +1,13 @@
 /**
- * Runs a method of `KeyedTable`, which is synchronous, on a table whose rows have to be fetched. A read that
- * is missing ends the attempt, and the method runs again once the result has arrived. Most attempts need no
+ * Runs a step of `TableStore`, which is synchronous, on tables whose rows have to be fetched. A read that is
+ * missing ends the attempt, and the step runs again once the result has arrived. Most attempts need no
  * request, because the transaction has read the row before.
  */
 import type { MaybePromise } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { silence } from "@khonsu/core/internal";
 import type { PartitionLayout } from "@khonsu/core/tables";
+import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 
 /** Thrown to end an attempt. It is no `Error`, since a stack trace would cost more than the attempt. */
@@ -20,13 +21,14 @@ export class MissingRead {
   }
 }
 
+/** A row goes by its key. Other names are a fixed word, or a query. */
+type ReadName = KeyValue;
+
 export class TableOperation {
   readonly state: ClusterState;
   /** Set if the rows that were read have other columns than the transaction expected. */
   schema: Schema | undefined = undefined;
-  /** The layout by which the current attempt finds partitions; undefined for any other table. */
-  routed: PartitionLayout | undefined = undefined;
-  #results: Map<string, unknown> | undefined = undefined;
+  #results: Map<ReadName, unknown> | undefined = undefined;
   /** Its parts, by the keys of their partitions. Each has its own reads. */
   #parts: Map<string, TableOperation> | undefined = undefined;
   /** Set in such a part. */
@@ -69,22 +71,13 @@ export class TableOperation {
     throw new MissingRead(state.layouts.refresh(layout, key).then(() => operation.forgetReads()));
   }
 
-  /** The scope of the handle was checked at the call. It may have ended since, if that was not awaited. */
-  checkUsable(): void {
-    this.state.checkUsable(this.state.scope);
-  }
-
-  checkWritable(): void {
-    this.state.checkWritable(this.state.scope);
-  }
-
   /**
    * The result of a read.
    *
    * @param name identifies the read in later attempts
    * @throws MissingRead
    */
-  awaited<T>(name: string, read: () => MaybePromise<T>): T {
+  awaited<T>(name: ReadName, read: () => MaybePromise<T>): T {
     if (this.#results?.has(name) === true) return this.#results.get(name) as T;
     const result = read();
     if (!(result instanceof Promise)) return result;
@@ -105,17 +98,22 @@ export class TableOperation {
     throw new MissingRead(Promise.resolve());
   }
 
-  attempt<T>(run: (operation: this) => T): T | MissingRead {
+  attempt<T>(run: () => T): T | MissingRead {
+    const { state } = this;
+    const outer = state.runningOperation;
+    state.runningOperation = this;
     try {
-      return run(this);
+      return run();
     } catch (error) {
       if (error instanceof MissingRead) return error;
       throw error;
+    } finally {
+      state.runningOperation = outer;
     }
   }
 
   /** Repeats `run` until it has a result. @param first the outcome of an attempt that was already made */
-  async finish<T>(run: (operation: this) => T, first?: MissingRead): Promise<T> {
+  async finish<T>(run: () => T, first?: MissingRead): Promise<T> {
     for (let result = first ?? this.attempt(run); ; result = this.attempt(run)) {
       if (!(result instanceof MissingRead)) return result;
       await result.arrival;

@@ -1,40 +1,24 @@
-/** The reads and writes of the rules in an embedded store, and their certification at the commit (TB-23). */
-import type { RecordBatch } from "apache-arrow";
-import type { TableAccess } from "../../access/table-access.ts";
-import type { TableMetadata } from "../../access/table-metadata.ts";
+import { ALL_ROWS, type IndexedTable, type TableGuards } from "../../access/table-guards.ts";
+import { haveSameText, openDeclared } from "../../access/table-store.ts";
 import type { KeyValue } from "../../arrow/key-value.ts";
 import type { Cells } from "../../engine/cells/cell.ts";
-import { declaredTable } from "../../engine/draft.ts";
 import { selectRows } from "../../engine/range-scan.ts";
-import { RowStore } from "../../engine/rows/row-store.ts";
 import { Table } from "../../engine/table.ts";
 import { keyOf } from "../../engine/table-reader.ts";
 import { TableReads } from "../../engine/table-reads.ts";
-import { batchesOfContents, definitionOf, type Value } from "../../engine/value.ts";
+import { definitionOf, type Value } from "../../engine/value.ts";
 import { CommitConflict, writeConflict } from "../../isolation/commit-conflict.ts";
 import { appended, NONE } from "../../isolation/growing-list.ts";
 import type { Version } from "../../isolation/version-chain.ts";
 import { isPartitionKey } from "../../partition-key.ts";
 import { isSamePartitioning } from "../../row-codec/partitioning.ts";
-import type { StoredTables } from "../../rules/partitioned-store.ts";
-import { ALL_ROWS, type RuleStore } from "../../rules/rule-store.ts";
-import type { RuledTable } from "../../rules/ruled-table.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
-import type { TransactionSequences } from "../../rules/transaction-sequences.ts";
-import { encodeDefinition, isGuarded, type TableDefinition } from "../../table/definition.ts";
+import { isGuarded, type TableDefinition } from "../../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../../table/index-range.ts";
-import { missingPartition, type PartitionLayout } from "../../table/partition-layout.ts";
-import type { TableChange } from "../../table/table-change.ts";
 import { lastReadOf } from "../../transaction/baselines.ts";
-import type { ConflictPolicy } from "../../transaction/conflict-policy.ts";
-import { definingValue, noteRefusal, readContents } from "../../transaction/reads.ts";
-import type { WriteOptions } from "../../transaction/transaction-context.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
-import { put } from "../../transaction/writes.ts";
-import { append, upsert } from "./added-rows.ts";
-import { changeDefinition, requireDefinitions } from "./definition-writes.ts";
-import { ownLayout, spreadTable } from "./embedded-partitions.ts";
-import { readMetadata } from "./embedded-tables.ts";
+import { requireDefinitions } from "./definition-writes.ts";
+import type { EmbeddedTables } from "./embedded-tables.ts";
 import { OpenTable } from "./open-table.ts";
 
 /** What the rules have relied on in one committed table. */
@@ -55,37 +39,21 @@ const SEARCHED_MAX = 8;
 
 const byName = (guards: readonly Guard[]) => new Map(guards.map((guard) => [guard.name, guard]));
 
-export class EmbeddedRuleStore implements StoredTables {
-  readonly isLocal = true;
-  readonly heap = undefined;
-  readonly sequences: TransactionSequences;
+export class EmbeddedGuards implements TableGuards {
   guards: readonly Guard[] = NONE;
   /** Only a transaction with many tables needs it. */
   #guardsByName: Map<string, Guard> | undefined = undefined;
   readonly #state: TransactionState;
+  readonly #tables: EmbeddedTables;
   #names = 0;
 
-  constructor(state: TransactionState, sequences: TransactionSequences) {
+  constructor(state: TransactionState, tables: EmbeddedTables) {
     this.#state = state;
-    this.sequences = sequences;
-  }
-
-  get writes(): RuleStore["writes"] {
-    return this.#state.writes;
-  }
-
-  get policy(): ConflictPolicy {
-    return this.#state.policy;
+    this.#tables = tables;
   }
 
   uniqueName(): string {
     return `${this.#state.host.name}-${this.#state.active.sequence}-${++this.#names}`;
-  }
-
-  metadata(name: string): TableMetadata | undefined {
-    this.#guardOf(name);
-    const value = definingValue(this.#state, name);
-    return value instanceof Table && value.definition !== undefined ? value : readMetadata(this.#state, name);
   }
 
   guardRules(name: string): void {
@@ -103,9 +71,8 @@ export class EmbeddedRuleStore implements StoredTables {
       guard.ranges = appended(guard.ranges, state.entry(name)?.ownsDefinition === true ? ALL_ROWS : range);
   }
 
-  hasParent(table: RuledTable, index: number, cells: Cells): boolean {
-    const { name } = table;
-    const open = this.#open(table);
+  hasParent(name: string, table: IndexedTable, index: number, cells: Cells): boolean {
+    const open = this.#open(name, table);
     const layout = table.indexes[index]!;
     const key = layout.keyOf(cells)!;
     const isAsCommitted = open.buffer === undefined && open.table.log.lastChange <= open.snapshot;
@@ -123,16 +90,16 @@ export class EmbeddedRuleStore implements StoredTables {
     return true;
   }
 
-  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): boolean {
+  hasRowIn(name: string, table: IndexedTable, index: number, query: IndexQuery, isGuarded: boolean): boolean {
     const hasRow = (open: OpenTable) => selectRows(open, index, query, null).length > 0;
     // To open the table after each batch of a load would copy all earlier ones.
-    const committed = OpenTable.belowSteps(this.#state, table.name, table.keyColumn);
+    const committed = OpenTable.belowSteps(this.#state, name, table.keyColumn);
     const isFree =
       committed !== undefined &&
       haveSameText(committed.table.definition, table.definition) &&
       !hasRow(committed);
-    if (!isFree && hasRow(this.#open(table))) return true;
-    if (isGuarded) this.guardRange(table.name, query);
+    if (!isFree && hasRow(this.#open(name, table))) return true;
+    if (isGuarded) this.guardRange(name, query);
     return false;
   }
 
@@ -144,60 +111,8 @@ export class EmbeddedRuleStore implements StoredTables {
     return this.#state.entry(name) !== undefined;
   }
 
-  use<T>(table: RuledTable, step: (open: TableAccess) => T): T {
-    return step(this.#open(table));
-  }
-
-  layoutOf(name: string): PartitionLayout | undefined {
-    return ownLayout(this.#state, name);
-  }
-
-  nearby(): undefined {}
-
-  visit(): void {}
-
-  misplaced(layout: PartitionLayout, key: string): unknown {
-    return missingPartition(layout, key);
-  }
-
-  useSpread<T>(table: RuledTable, layout: PartitionLayout, step: (open: TableAccess) => T): T {
-    const open = spreadTable(this.#state, layout, table.keyColumn, (key) => this.#guardOf(key));
-    // As in `#open`.
-    if (!haveSameText(open.table.definition, table.definition)) throw writeConflict(table.name).toError();
-    return step(open);
-  }
-
-  readAll(name: string): readonly RecordBatch[] {
-    return batchesOfContents(readContents(this.#state, this.#state.scope, name, true)!);
-  }
-
-  add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {
-    (isUpsert ? upsert : append)(this.#state, name, rows, policy);
-  }
-
-  put(name: string, rows: RecordBatch | undefined, options: WriteOptions | undefined): void {
-    put(this.#state, name, rows, options);
-  }
-
-  replaceTable(
-    name: string,
-    rows: RecordBatch,
-    definition: TableDefinition | undefined,
-    options: WriteOptions | undefined,
-  ): void {
-    replaceTable(this.#state, name, rows, definition, options);
-  }
-
-  changeDefinition(name: string, change: TableChange): void {
-    changeDefinition(this.#state, name, change);
-  }
-
   requireRules(name: string): void {
     requireDefinitions(this.#state, name);
-  }
-
-  noteRefusal(name: string, error: unknown): unknown {
-    return noteRefusal(this.#state, name, error);
   }
 
   findGuard(name: string): Guard | undefined {
@@ -207,11 +122,8 @@ export class EmbeddedRuleStore implements StoredTables {
     return undefined;
   }
 
-  #open({ name, keyColumn, schema, definition }: RuledTable): OpenTable {
-    const open = OpenTable.of(this.#state, name, keyColumn, schema);
-    // Under read committed, the reservation of a thread may have replayed a change of the definition.
-    if (!haveSameText(open.table.definition, definition)) throw writeConflict(name).toError();
-    return open;
+  #open(name: string, table: IndexedTable): OpenTable {
+    return openDeclared(this.#tables, name, table) as OpenTable;
   }
 
   #guardOf(name: string): Guard {
@@ -226,22 +138,6 @@ export class EmbeddedRuleStore implements StoredTables {
     this.#guardsByName?.set(name, guard);
     return guard;
   }
-}
-
-/** As `TransactionInternals.replaceTable`, without the rules. */
-export function replaceTable(
-  state: TransactionState,
-  key: string,
-  rows: RecordBatch,
-  definition: TableDefinition | undefined,
-  options: WriteOptions | undefined,
-): void {
-  if (definition !== undefined) requireDefinitions(state, key);
-  const value =
-    definition === undefined ? rows : declaredTable(RowStore.over(rows), definition, key).verify();
-  put(state, key, undefined, options);
-  if (definition !== undefined) state.host.hasDefinitions = true;
-  put(state, key, value, options);
 }
 
 /** Undefined if the transaction has used the table as one without rules and partitions. */
@@ -267,10 +163,6 @@ function guardedDefinitionOf(value: Value | undefined): TableDefinition | undefi
   return isGuarded(definition) ? definition : undefined;
 }
 
-function haveSameText(a: TableDefinition | undefined, b: TableDefinition | undefined): boolean {
-  return a === b || (a !== undefined && b !== undefined && encodeDefinition(a) === encodeDefinition(b));
-}
-
 /** As in a shard, only the partitioning counts unless there are rules. */
 function guardAlike(a: TableDefinition | undefined, b: TableDefinition | undefined): boolean {
   const hasRules = (a?.rules ?? b?.rules) !== undefined;
@@ -284,7 +176,7 @@ function guardAlike(a: TableDefinition | undefined, b: TableDefinition | undefin
  */
 export function certifyRules(state: TransactionState): void {
   const { manager } = state.host;
-  const store = (state.rules as TransactionRules<EmbeddedRuleStore> | undefined)?.store.stored;
+  const store = (state.rules as TransactionRules | undefined)?.store.guards as EmbeddedGuards | undefined;
   for (const guard of store?.guards ?? NONE) {
     if (isKept(guard, manager.store.find(guard.name))) continue;
     throw new CommitConflict("KHONSU_SERIALIZATION_FAILURE", { kind: "read-write", key: guard.name });

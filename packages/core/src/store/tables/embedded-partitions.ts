@@ -1,19 +1,18 @@
 /** The partitioned tables of an embedded transaction, which finds each layout in the table's marker. */
 import { Table } from "../../engine/table.ts";
 import { batchesOfContents, type Contents, definitionOf } from "../../engine/value.ts";
+import { keysToRead } from "../../partitions/partition-keys.ts";
 import { joinPartitions } from "../../partitions/partitioned-values.ts";
-import { type PartitionOpener, SpreadTable } from "../../partitions/spread-table.ts";
-import type { RuleKeeper } from "../../row-api/rule-keeper.ts";
+import type { TransactionRules } from "../../rules/transaction-rules.ts";
 import type { PlainValue } from "../../table/chunked-value.ts";
 import { layoutOf, missingPartition, type PartitionLayout } from "../../table/partition-layout.ts";
-import { definingValue, noteRefusal, readContents } from "../../transaction/reads.ts";
+import { definingValue, readContents } from "../../transaction/reads.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
-import { OpenTable } from "./open-table.ts";
 
 /** Its methods return no promises. */
-export function rulesOf(state: TransactionState): RuleKeeper {
+export function rulesOf(state: TransactionState): TransactionRules {
   state.rules ??= state.host.newRules(state);
-  return state.rules as RuleKeeper;
+  return state.rules as TransactionRules;
 }
 
 /** The layout that a table has for the transaction. That is no read of the marker (PT-3). */
@@ -25,40 +24,14 @@ export function ownLayout(state: TransactionState, name: string): PartitionLayou
   if (kind === "put" || (kind !== undefined && layout !== undefined))
     layout = layoutOf(name, definitionOf(definingValue(state, name)));
   // The commit could not tell which layout the writes were made for.
-  if (layout !== undefined && state.active.isReadCommitted && !state.isReadOnly) rulesOf(state).guard(name);
+  if (layout !== undefined && state.active.isReadCommitted && !state.isReadOnly)
+    rulesOf(state).store.guards.guardRules(name);
   return layout;
 }
 
-/** @throws KhonsuError `KHONSU_STORAGE_CORRUPT` if the partition is absent */
-export function openPartition(
-  state: TransactionState,
-  layout: PartitionLayout,
-  key: string,
-  { keyColumn, schema }: Pick<Table, "keyColumn" | "schema">,
-): OpenTable {
-  const open = OpenTable.of(state, key, keyColumn, schema);
-  if (!open.exists) throw open.noteRefusal(missingPartition(layout, key));
-  return open;
-}
-
-/** @param beforeOpening is told each partition that the operation uses */
-export function spreadTable(
-  state: TransactionState,
-  layout: PartitionLayout,
-  keyColumn?: string,
-  beforeOpening?: (key: string) => void,
-): SpreadTable {
-  const opener: PartitionOpener = {
-    heap: undefined,
-    keyOf: (number) => layout.keys[number ?? 0]!,
-    open(key, table) {
-      beforeOpening?.(key);
-      return openPartition(state, layout, key, table);
-    },
-    together: (keys, step) => keys.map(step),
-    noteRefusal: (error) => noteRefusal(state, layout.table, error),
-  };
-  return new SpreadTable(layout, definingValue(state, layout.table) as Table, opener, keyColumn);
+/** All copies are equally near. */
+export function partitionKey({ keys }: PartitionLayout, number = 0): string {
+  return keys[number]!;
 }
 
 /** Like `readContents`, but the rows of a partitioned table come from its partitions. */
@@ -82,7 +55,7 @@ export function withPartitionRows(
 ): Contents {
   const layout = state.host.hasDefinitions && contents.numRows === 0 ? ownLayout(state, name) : undefined;
   if (layout === undefined) return contents;
-  const parts = (layout.isCopied ? layout.keys.slice(0, 1) : layout.keys).map((key) => {
+  const parts = keysToRead({ partition: partitionKey }, layout, undefined).map((key) => {
     const part = readContents(state, scope, key, isLookup);
     if (part === undefined) throw missingPartition(layout, key);
     return part;

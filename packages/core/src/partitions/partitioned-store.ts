@@ -1,19 +1,20 @@
 /**
- * Lets the rules see a partitioned table as one table. Each read and write goes to the partitions that it
+ * Lets a writer see a partitioned table as one table. Each read and write goes to the partitions that it
  * concerns, and a change of the definition to the marker and all of them (PT-2). The key of a partition, and
  * that of any other table, passes through.
  */
 import type { RecordBatch } from "apache-arrow";
 import { each, type Flow, run, wait } from "../access/flow.ts";
 import type { TableAccess } from "../access/table-access.ts";
+import type { IndexedTable, TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
+import { openDeclared, type TableStore } from "../access/table-store.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
 import { checkKey } from "../key.ts";
-import { policyOfPartitions } from "../partitions/spread-table.ts";
 import { checkPartitionColumns } from "../row-codec/partitioning.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
@@ -22,75 +23,23 @@ import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
-import type { CascadeCounts } from "./cascade-counts.ts";
-import type { RuleStore } from "./rule-store.ts";
-import { RuledTable } from "./ruled-table.ts";
-
-/** The `RuleStore` of a kind of store. Its methods take the keys as they are stored. @internal */
-export interface StoredTables extends RuleStore {
-  /** The layout as far as the transaction knows it. A client may have an outdated one (PT-4). */
-  layoutOf(name: string): PartitionLayout | undefined;
-  /**
-   * A partition in a shard that the transaction uses. Undefined if it has used none, or there are no shards.
-   */
-  nearby(layout: PartitionLayout): string | undefined;
-  /** Tells it that the transaction uses a partition. */
-  visit(layout: PartitionLayout, number: number): void;
-  /**
-   * The error for a partition that does not have the layout which the transaction has found for its table.
-   */
-  misplaced(layout: PartitionLayout, key: string): unknown;
-  /** Like `use`, on a `SpreadTable`. It guards the rules of each partition that the step opens. */
-  useSpread<T>(table: RuledTable, layout: PartitionLayout, step: (open: TableAccess) => T): MaybePromise<T>;
-}
+import { keysToRead } from "./partition-keys.ts";
+import { policyOfPartitions, SpreadTable } from "./spread-table.ts";
 
 /** @internal */
-export class PartitionedStore<S extends StoredTables = StoredTables> implements RuleStore {
-  readonly stored: S;
-  cascades: CascadeCounts | undefined = undefined;
+export interface NamedTable extends IndexedTable {
+  readonly name: string;
+}
 
-  constructor(stored: S) {
+/** Its methods guard the definition of each key that they use. @internal */
+export class PartitionedStore {
+  /** Only declared, as in `ScopedState`, since the store of the rules extends this class. */
+  declare readonly stored: TableStore;
+  declare readonly guards: TableGuards;
+
+  constructor(stored: TableStore, guards: TableGuards) {
     this.stored = stored;
-  }
-
-  get isLocal(): boolean {
-    return this.stored.isLocal;
-  }
-
-  get writes(): RuleStore["writes"] {
-    return this.stored.writes;
-  }
-
-  get policy(): ConflictPolicy {
-    return this.stored.policy;
-  }
-
-  get heap(): RuleStore["heap"] {
-    return this.stored.heap;
-  }
-
-  get sequences(): RuleStore["sequences"] {
-    return this.stored.sequences;
-  }
-
-  uniqueName(): string {
-    return this.stored.uniqueName();
-  }
-
-  hasReplaced(name: string): boolean {
-    return this.stored.hasReplaced(name);
-  }
-
-  dependsOn(name: string): boolean {
-    return this.stored.dependsOn(name);
-  }
-
-  sizeToConvert(name: string): ReturnType<NonNullable<RuleStore["sizeToConvert"]>> {
-    return this.stored.sizeToConvert?.(name);
-  }
-
-  noteRefusal(name: string, error: unknown): unknown {
-    return this.stored.noteRefusal(name, error);
+    this.guards = guards;
   }
 
   /** Lets `metadata` ask the shard that the rows will go to, and not that of the marker (PT-3). */
@@ -99,71 +48,94 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     const by = layout?.partitioning.by ?? [];
     if (by.length === 0 || rows.numRows === 0 || !by.every((column) => rows.schema.names.includes(column)))
       return;
-    this.stored.visit(layout!, layout!.numberReader(rows)(0));
+    this.stored.partition(layout!, layout!.numberReader(rows)(0));
   }
 
   metadata(name: string): MaybePromise<TableMetadata | undefined> {
     const { stored } = this;
     const layout = stored.isLocal ? undefined : stored.layoutOf(name);
     const key = layout && stored.nearby(layout);
-    if (key === undefined) return stored.metadata(name);
-    return andThen(stored.metadata(key), (found) =>
-      layout!.fits(found?.definition) ? found : stored.metadata(name),
+    if (key === undefined) return this.metadataOfKey(name);
+    return andThen(this.metadataOfKey(key), (found) =>
+      layout!.fits(found?.definition) ? found : this.metadataOfKey(name),
     );
   }
 
-  guardRules(name: string): void {
-    this.stored.guardRules(name);
+  /** For a partitioned table, that of its marker. */
+  metadataOfKey(key: string): MaybePromise<TableMetadata | undefined> {
+    return andThen(this.stored.metadata(key), (found) => {
+      this.guards.guardRules(key);
+      return found;
+    });
   }
 
+  /** Rejects unless every replica of the table can store rules. */
   requireRules(name: string): MaybePromise<void> {
-    return andThen(this.stored.metadata(name), () => this.stored.requireRules(name));
+    return andThen(this.metadataOfKey(name), () => this.guards.requireRules(name));
   }
 
+  /**
+   * Guards the range in each partition that may have rows in it.
+   *
+   * @param range undefined for only the columns and the definition
+   * @param on the columns of its index, which may show that only one partition has such rows
+   */
   guardRange(name: string, range: IndexRange | undefined, on: readonly string[] = []): MaybePromise<void> {
-    const { stored } = this;
+    const { guards, stored } = this;
     const layout = stored.layoutOf(name);
-    if (layout === undefined) return stored.guardRange(name, range);
+    if (layout === undefined) return guards.guardRange(name, range);
     const keys =
-      range === undefined ? [name, ...layout.keys] : this.#toRead(layout, layout.numberOfRange(on, range));
-    return this.#inEach(layout, keys, (key) => stored.guardRange(key, range));
+      range === undefined
+        ? [name, ...layout.keys]
+        : keysToRead(stored, layout, layout.numberOfRange(on, range));
+    return this.#inEach(layout, keys, (key) => guards.guardRange(key, range));
   }
 
-  hasParent(table: RuledTable, index: number, cells: Cells): MaybePromise<boolean> {
-    const { stored } = this;
+  /** Whether a row has these values in a unique index, which the commit then verifies. */
+  hasParent(table: NamedTable, index: number, cells: Cells): MaybePromise<boolean> {
+    const { guards, stored } = this;
     const layout = stored.layoutOf(table.name);
-    if (layout === undefined) return stored.hasParent(table, index, cells);
-    const key = this.#toRead(
-      layout,
-      layout.numberOf(table.schema.names as string[], cells as KeyValue[]),
-    )[0]!;
-    const partition = RuledTable.of(key, table.schema, table.definition);
-    return andThen(this.#load(layout, key), () => stored.hasParent(partition, index, cells));
+    if (layout === undefined) return guards.hasParent(table.name, table, index, cells);
+    const number = layout.numberOf(table.schema.names as string[], cells as KeyValue[]);
+    const key = keysToRead(stored, layout, number)[0]!;
+    return andThen(this.#load(layout, key), () => guards.hasParent(key, table, index, cells));
   }
 
-  hasRowIn(table: RuledTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean> {
-    const { stored } = this;
+  /** Whether any partition has a row in the range. @param isGuarded whether the commit verifies a "no" */
+  hasRowIn(table: NamedTable, index: number, query: IndexQuery, isGuarded: boolean): MaybePromise<boolean> {
+    const { guards, stored } = this;
     const layout = stored.layoutOf(table.name);
-    if (layout === undefined) return stored.hasRowIn(table, index, query, isGuarded);
-    const keys = this.#toRead(layout, layout.numberOfRange(table.indexes[index]!.definition.on, query));
+    if (layout === undefined) return guards.hasRowIn(table.name, table, index, query, isGuarded);
+    const keys = keysToRead(stored, layout, layout.numberOfRange(table.indexes[index]!.definition.on, query));
     const hasRow = (key: string) =>
-      andThen(this.#load(layout, key), () =>
-        stored.hasRowIn(RuledTable.of(key, table.schema, table.definition), index, query, isGuarded),
-      );
+      andThen(this.#load(layout, key), () => guards.hasRowIn(key, table, index, query, isGuarded));
     return andThen(run(each(keys, hasRow)), (found) => found.includes(true));
   }
 
-  use<T>(table: RuledTable, step: (open: TableAccess) => T): MaybePromise<T> {
-    const layout = table.definition.partitioning && layoutOf(table.name, table.definition);
-    return layout === undefined ? this.stored.use(table, step) : this.stored.useSpread(table, layout, step);
+  /** Runs a step on the rows of a table, or of one partition. */
+  use<T>(table: NamedTable, step: (open: TableAccess) => T): MaybePromise<T> {
+    const { guards, stored } = this;
+    const { definition, keyColumn, name } = table;
+    const layout = definition.partitioning && layoutOf(name, definition);
+    if (layout === undefined) return stored.use(() => step(openDeclared(stored, name, table)));
+    return stored.use(() => {
+      if (!layout.fits(stored.layoutOf(name))) throw stored.redefined(name);
+      return step(new SpreadTable(stored, layout, table, keyColumn, guards));
+    });
   }
 
+  /** All rows, in at least one batch. The table must exist. */
   readAll(name: string): MaybePromise<readonly RecordBatch[]> {
     const { stored } = this;
+    const readKey = (key: string) =>
+      andThen(stored.readAll(key, true), (batches) => {
+        if (batches === undefined) throw stored.redefined(key);
+        return batches;
+      });
     const layout = stored.layoutOf(name);
-    if (layout === undefined) return stored.readAll(name);
-    const read = (key: string) => andThen(this.#load(layout, key), () => stored.readAll(key));
-    return andThen(run(each(this.#toRead(layout, undefined), read)), (parts) => parts.flat());
+    if (layout === undefined) return readKey(name);
+    const read = (key: string) => andThen(this.#load(layout, key), () => readKey(key));
+    return andThen(run(each(keysToRead(stored, layout, undefined), read)), (parts) => parts.flat());
   }
 
   add(name: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): MaybePromise<void> {
@@ -224,12 +196,12 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     options: WriteOptions | undefined,
   ): Flow<void> {
     const { stored } = this;
-    yield* wait(stored.metadata(key));
+    yield* wait(this.metadataOfKey(key));
     const dropped = stored.layoutOf(key)?.keys ?? [];
-    yield* each(dropped, (partition) => stored.metadata(partition));
-    for (const partition of dropped) yield* wait(stored.put(partition, undefined, undefined));
+    yield* each(dropped, (partition) => this.metadataOfKey(partition));
+    for (const partition of dropped) stored.put(partition, undefined, undefined);
     if (definition?.rules !== undefined || definition?.partitioning !== undefined)
-      yield* wait(stored.requireRules(key));
+      yield* wait(this.guards.requireRules(key));
     yield* wait(stored.replaceTable(key, rows, definition, options));
   }
 
@@ -256,11 +228,11 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
       checkPartitionColumns(rows!.schema, definition!.key, definition!.indexes, next.partitioning.by);
     }
     const dropped = old?.keys.filter((key) => !keys.includes(key)) ?? [];
-    yield* each([name, ...dropped, ...keys], (key) => stored.metadata(key));
-    yield* each([name, ...keys], (key) => stored.requireRules(key));
+    yield* each([name, ...dropped, ...keys], (key) => this.metadataOfKey(key));
+    yield* each([name, ...keys], (key) => this.guards.requireRules(key));
     const ofPartitions = { onConflict: options.onConflict };
-    for (const key of dropped) yield* wait(stored.put(key, undefined, ofPartitions));
-    if (rows === undefined) return yield* wait(stored.put(name, undefined, options));
+    for (const key of dropped) stored.put(key, undefined, ofPartitions);
+    if (rows === undefined) return stored.put(name, undefined, options);
     const none = emptyBatchOf(declaredSchema(rows.schema));
     const parts = next?.split(rows);
     yield* wait(stored.replaceTable(name, parts === undefined ? rows : none, definition, options));
@@ -270,7 +242,7 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
 
   /** The options of a write of all partitions. Dropping it in only some of them would leave a mixture. */
   #wholeOptions({ table, isCopied }: PartitionLayout, options: WriteOptions = {}): WriteOptions {
-    const { onConflict = this.policy.onConflict, keyColumn, ifVersion, ifAbsent } = options;
+    const { onConflict = this.stored.policy.onConflict, keyColumn, ifVersion, ifAbsent } = options;
     if (ifVersion !== undefined) throw notForPartitions(table, "ifVersion");
     if (ifAbsent === true) {
       const message = `Cannot write ${JSON.stringify(table)}: expected it absent, found a partitioned table`;
@@ -280,12 +252,6 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
     }
     refuseResolver(table, onConflict);
     return { keyColumn, onConflict: isCopied || onConflict === "ignore" ? "fail" : onConflict };
-  }
-
-  /** @param number undefined for all partitions, or for one copy */
-  #toRead(layout: PartitionLayout, number: number | undefined): readonly string[] {
-    if (number !== undefined) return [layout.keys[number]!];
-    return layout.isCopied ? [this.stored.nearby(layout) ?? layout.keys[0]!] : layout.keys;
   }
 
   /** The definitions are fetched together. The steps run in turn, so that none follows a failure. */
@@ -304,7 +270,7 @@ export class PartitionedStore<S extends StoredTables = StoredTables> implements 
 
   /** Guards the definition of a partition, and makes sure that it has the layout. */
   #load(layout: PartitionLayout, key: string): MaybePromise<void> {
-    return andThen(this.stored.metadata(key), (found) => {
+    return andThen(this.metadataOfKey(key), (found) => {
       if (!layout.fits(found?.definition)) throw this.stored.misplaced(layout, key);
     });
   }
