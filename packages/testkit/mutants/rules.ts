@@ -30,8 +30,15 @@ const mutants: readonly Mutant[] = [
     name: "tb-21-update-not-checked",
     description: "The change of a stored row skips the checks.",
     file: core("rules/row-writes.ts"),
-    search: "now !== undefined && !table.passesChecks(now)",
-    replace: "now === cells",
+    search: "isChecked && !table.passesChecks(now)",
+    replace: "isChecked && now.length < 0",
+  },
+  {
+    name: "tb-21-kept-cell-not-checked",
+    description: "A check of two columns takes the one that an update does not assign for null.",
+    file: core("rules/row-writes.ts"),
+    search: "(isChecked && !assignsAll(cells, table.checkedPositions))",
+    replace: "(isChecked && !assignsAll(cells, []))",
   },
   {
     name: "tb-22-rollback-keeps-verified",

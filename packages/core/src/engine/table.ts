@@ -62,6 +62,8 @@ export class Table {
   readonly partitions: PartitionLayout | undefined;
   /** The binding that was used last. */
   binding: CellBinding | undefined = undefined;
+  /** Where `RuledTable.ofStored` keeps its result. */
+  ruled: object | undefined = undefined;
   /** The unique secondary indexes, by their positions in `indexes`. */
   readonly uniqueIndexes: readonly number[];
   readonly #layouts: readonly IndexLayout[];

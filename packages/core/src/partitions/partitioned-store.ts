@@ -112,10 +112,10 @@ export class PartitionedStore {
     return andThen(run(each(keys, hasRow)), (found) => found.includes(true));
   }
 
-  /** Runs a step on the rows of a table, or of one partition. */
-  use<T>(table: NamedTable, step: (open: TableAccess) => T): MaybePromise<T> {
+  /** Runs a step on the rows of a table. @param name the key of a partition, if it needs only that one */
+  use<T>(table: NamedTable, step: (open: TableAccess) => T, name = table.name): MaybePromise<T> {
     const { guards, stored } = this;
-    const { definition, keyColumn, name } = table;
+    const { definition, keyColumn } = table;
     const layout = definition.partitioning && layoutOf(name, definition);
     if (layout === undefined) return stored.use(() => step(openDeclared(stored, name, table)));
     return stored.use(() => {

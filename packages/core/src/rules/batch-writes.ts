@@ -19,7 +19,7 @@ import { cascade, type RowMove } from "./cascades.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
 import { CheckedBatches } from "./references.ts";
 import { type RowWrite, storedRow } from "./row-writes.ts";
-import { guardedRows, type RuleStore } from "./rule-store.ts";
+import { guardedRows } from "./rule-store.ts";
 import type { RuledTable } from "./ruled-table.ts";
 
 /**
@@ -49,7 +49,7 @@ export function* addBatch(write: RowWrite, given: RecordBatch, isUpsert: boolean
   const replaces = isUpsert && constants.length === inKey.length;
   const isBlind =
     omittedBy(batch, table).length === 0 && table.ruledPositions.every(has) && !table.mayLoseValues;
-  const olds = isUpsert && hasKey && !isBlind ? yield* storedRows(store, table, batch) : undefined;
+  const olds = isUpsert && hasKey && !isBlind ? yield* storedRows(write, batch) : undefined;
   const oldOf = olds && ((row: number) => olds[row]);
   const rows = yield* withDefaults(store, table, batch, oldOf);
   for (const obligation of new CheckedBatches(table).add(rows, oldOf).obligations())
@@ -87,11 +87,12 @@ function* writeChanges({ store, table, policy }: RowWrite, changes: BatchChanges
 }
 
 /** For each row of the batch, the stored row with its key. */
-function* storedRows(store: RuleStore, table: RuledTable, batch: RecordBatch): Flow<(Cells | undefined)[]> {
+function* storedRows(write: RowWrite, batch: RecordBatch): Flow<(Cells | undefined)[]> {
+  const { store, table } = write;
   store.stored.heap?.checkHeap(batch.numRows * HEAP_BYTES.mappedKey);
   const keys = keysIn(batch, table.keyColumn, table.name);
   if (keys.length <= LOOKUPS_MAX || store.stored.isLocal)
-    return yield* each(keys, (key) => (key === null ? undefined : storedRow(store, table, key)));
+    return yield* each(keys, (key) => (key === null ? undefined : storedRow(write, key)));
   const wanted = new Set(keys);
   const found = (yield* guardedRows(store, table.name)).flatMap((stored) =>
     table.rowsOf(stored, (cells) => wanted.has(table.primary.keyOf(cells))),

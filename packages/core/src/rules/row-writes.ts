@@ -23,8 +23,8 @@ export interface RowWrite {
   readonly store: RuleStore;
   readonly obligations: Obligations;
   readonly table: RuledTable;
-  /** Where its rows are: the partition, if the call has found one, and else the table. */
-  readonly holder: RuledTable;
+  /** The key with its rows: the partition, if the call has found one, and else the table. */
+  readonly holder: string;
   readonly policy: ConflictPolicy;
   /** As in `PendingRow`. */
   readonly nullFields: PendingRow["nullFields"];
@@ -90,7 +90,9 @@ function addWith(row: NewRow, drawn: number | undefined): MaybePromise<Cells> {
   checkComplete(table, cells);
   table.check(cells);
   const adding =
-    open?.isCurrent === true ? tryAdding(row, open) : store.use(holder, tryAdding.bind(undefined, row));
+    open?.isCurrent === true
+      ? tryAdding(row, open)
+      : store.use(table, tryAdding.bind(undefined, row), holder);
   return adding instanceof Promise ? adding.then(endAdding.bind(undefined, row)) : endAdding(row, adding);
 }
 
@@ -138,19 +140,19 @@ function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cell
  * A write of the row conflicts with any later commit of it, so that these cells are certified too (TB-21).
  */
 export function storedRow(
-  store: RuleStore,
-  table: RuledTable,
+  { holder, store, table }: RowWrite,
   key: KeyValue,
 ): MaybePromise<CellRow | undefined> {
-  return store.use(table, (open) => {
+  const find = (open: TableAccess) => {
     const found = open.find(key, true);
     return found === undefined ? undefined : cellsOf(open.table, found);
-  });
+  };
+  return store.use(table, find, holder);
 }
 
 /** A row with a generated key is always new. A constant in the key finds the row as a given value does. */
 export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Filler[]): Flow<void> {
-  const { holder, store, table } = write;
+  const { store, table } = write;
   const cells = given as (Cell | undefined)[];
   for (const filler of fillers)
     if (filler.isConstant && cells[filler.position] === undefined && table.isInKey(filler))
@@ -160,7 +162,7 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
   if (hasKey && isBlind) store.sequences.noteOverwrite(table);
   const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
-  const old = key === undefined ? undefined : yield* wait(storedRow(store, holder, key));
+  const old = key === undefined ? undefined : yield* wait(storedRow(write, key));
   if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));
   else yield* changeRow({ write, key: key!, cells, checksUnique: false }, old);
 }
@@ -180,7 +182,9 @@ export function updateRow(
   const { holder, store, table } = write;
   const change: RowChange = { write, key, cells, checksUnique: true };
   if (table.mayLoseValues && assignsAny(cells, table.uniquePositions)) return run(updateWithCascade(change));
-  return open.isCurrent ? tryChanging(change, open) : store.use(holder, tryChanging.bind(undefined, change));
+  return open.isCurrent
+    ? tryChanging(change, open)
+    : store.use(table, tryChanging.bind(undefined, change), holder);
 }
 
 interface RowChange {
@@ -193,7 +197,7 @@ interface RowChange {
 }
 
 function* updateWithCascade(change: RowChange): Flow<boolean> {
-  const old = yield* wait(storedRow(change.write.store, change.write.holder, change.key));
+  const old = yield* wait(storedRow(change.write, change.key));
   if (old !== undefined) yield* changeRow(change, old);
   return old !== undefined;
 }
@@ -201,7 +205,7 @@ function* updateWithCascade(change: RowChange): Flow<boolean> {
 function* changeRow(change: RowChange, old: CellRow): Flow<void> {
   const { holder, store, obligations, table } = change.write;
   function* steps(): Flow<void> {
-    yield* wait(store.use(holder, (open) => writeChange(change, open, old)));
+    yield* wait(store.use(table, (open) => writeChange(change, open, old), holder));
     if (table.mayLoseValues)
       yield* cascade(store, obligations, table, [{ old, now: withMissingCells(change.cells, old) }]);
   }
@@ -217,25 +221,30 @@ function tryChanging(change: RowChange, open: TableAccess): boolean {
 /** The rules cost nothing unless the change assigns one of their columns, and then read only those. */
 function writeChange({ write, key, cells, checksUnique }: RowChange, open: TableAccess, found: Found): void {
   const { store, obligations, table, policy } = write;
-  const old = assignsAny(cells, table.testedPositions)
-    ? someCells(open, found, table.testedPositions)
-    : undefined;
-  const now = old && withMissingCells(cells, old);
+  const isChecked = assignsAny(cells, table.checkedPositions);
+  const needsOld =
+    assignsAny(cells, table.comparedPositions) || (isChecked && !assignsAll(cells, table.checkedPositions));
+  const old = needsOld ? someCells(open, found, table.testedPositions) : undefined;
+  const now = old === undefined ? cells : withMissingCells(cells, old);
   // The message shows the key too.
-  if (now !== undefined && !table.passesChecks(now))
-    table.check(withMissingCells(cells, cellsOf(open.table, found)));
+  if (isChecked && !table.passesChecks(now)) table.check(withMissingCells(cells, cellsOf(open.table, found)));
   if (checksUnique && open.table.hasUniqueCell(cells)) checkUnique(open, key, cells, found);
   const row = changeOf(open, key, cells, found, policy);
   if (write.nullFields !== undefined) row.nullFields = write.nullFields;
   open.write(row, policy);
-  if (now === undefined) return;
+  if (old === undefined) return;
   obligations.addRow(table, now, old);
-  store.sequences.noteChange(table, now, old!);
+  store.sequences.noteChange(table, now, old);
 }
 
 function assignsAny(cells: Cells, positions: readonly number[]): boolean {
   for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] !== undefined) return true;
   return false;
+}
+
+function assignsAll(cells: Cells, positions: readonly number[]): boolean {
+  for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] === undefined) return false;
+  return true;
 }
 
 function someCells({ table }: TableAccess, found: Found, positions: readonly number[]): Cells {
@@ -249,8 +258,10 @@ export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
   const { holder, store, table, policy } = write;
   store.sequences.noteRemoval(table);
   if (table.rules.referrers.length === 0)
-    return yield* wait(store.use(holder, (open) => open.write(pendingRow(write, key, undefined), policy)));
-  const old = yield* wait(storedRow(store, holder, key));
+    return yield* wait(
+      store.use(table, (open) => open.write(pendingRow(write, key, undefined), policy), holder),
+    );
+  const old = yield* wait(storedRow(write, key));
   if (old !== undefined) yield* atomically(store, deleteRows(write, [old]));
 }
 
@@ -258,11 +269,10 @@ export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
 export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<void> {
   const { holder, store, obligations, table, policy } = write;
   store.sequences.noteRemoval(table);
-  yield* wait(
-    store.use(holder, (open) => {
-      for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);
-    }),
-  );
+  const deleteAll = (open: TableAccess) => {
+    for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);
+  };
+  yield* wait(store.use(table, deleteAll, holder));
   const moves = rows.map((old) => ({ old, now: "deleted" }) as const);
   yield* cascade(store, obligations, table, moves);
 }

@@ -6,8 +6,10 @@ import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import type { CellType } from "../engine/cells/flat-cells.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { sqlDefaultOf, sqlDefaultPositions } from "../engine/sql-defaults.ts";
+import type { Table } from "../engine/table.ts";
 import { tableLayoutOf } from "../engine/table-layout.ts";
 import { KhonsuError } from "../errors.ts";
+import { tableOfKey } from "../partition-key.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import {
@@ -95,6 +97,10 @@ export class RuledTable {
   readonly ruledPositions: readonly number[];
   /** The same, and those of the sequences. */
   readonly testedPositions: readonly number[];
+  /** The columns of the checks alone. */
+  readonly checkedPositions: readonly number[];
+  /** Those of the references and the sequences, for which it matters whether a value has changed. */
+  readonly comparedPositions: readonly number[];
   /** The columns of the key and the unique indexes. */
   readonly uniquePositions: readonly number[];
   /** Whether a conflict always aborts (TB-25). */
@@ -113,6 +119,15 @@ export class RuledTable {
     const last = new RuledTable(name, schema, definition);
     known.set(definition, { last, byName: (tables?.byName ?? new Map()).set(name, last) });
     return last;
+  }
+
+  /** The rules of a declared table, or those of the table that it is a partition of. */
+  static ofStored(stored: Table): RuledTable {
+    const kept = stored.ruled as { readonly key: string; readonly table: RuledTable } | undefined;
+    if (kept?.key === stored.name) return kept.table;
+    const table = RuledTable.of(tableOfKey(stored.name), stored.schema, stored.definition!);
+    stored.ruled = { key: stored.name, table };
+    return table;
   }
 
   private constructor(name: string, schema: Schema, definition: TableDefinition) {
@@ -135,13 +150,13 @@ export class RuledTable {
     });
     this.fillers = withOthers(stored, ofSql);
     this.sequences = stored.filter((each) => each.sequence !== undefined);
-    const used = rules.checks.flatMap(({ condition }) => columnsOfCondition(condition));
-    this.ruledPositions = [
-      ...new Set(this.#positionsOf([...used, ...rules.references.flatMap(({ on }) => on)])),
-    ];
-    this.testedPositions = [
-      ...new Set([...this.ruledPositions, ...this.sequences.map(({ position }) => position)]),
-    ];
+    const checked = this.#positionsOf(rules.checks.flatMap(({ condition }) => columnsOfCondition(condition)));
+    const referring = this.references.flatMap(({ positions }) => positions);
+    const generated = this.sequences.map(({ position }) => position);
+    this.checkedPositions = [...new Set(checked)];
+    this.comparedPositions = [...new Set([...referring, ...generated])];
+    this.ruledPositions = [...new Set([...checked, ...referring])];
+    this.testedPositions = [...new Set([...checked, ...referring, ...generated])];
     this.uniquePositions = [
       ...new Set(this.indexes.flatMap((layout) => (layout.definition.unique ? layout.positions : []))),
     ];

@@ -13,7 +13,6 @@ import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
-import { tableOfKey } from "../partition-key.ts";
 import type { BatchChanges } from "../partitions/write-rows.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
@@ -286,22 +285,22 @@ export class TransactionRules {
   }
 
   #rowWrite(
-    { name, schema, definition }: Table,
+    stored: Table,
     { type }: CellBinding,
     policy: ConflictPolicy,
     nullFields: RowWrite["nullFields"],
   ): RowWrite {
     const { store } = this;
-    const table = RuledTable.of(tableOfKey(name), schema, definition!);
+    const { name, definition } = stored;
+    const table = RuledTable.ofStored(stored);
     assertKeyedBy(definition, table.keyColumn, type.keyColumn, name);
     // A `SpreadTable` guards the partitions that it opens.
     if (name !== table.name || definition!.partitioning === undefined) store.guards.guardRules(name);
-    const holder = name === table.name ? table : RuledTable.of(name, schema, definition!);
     return {
       store,
       obligations: this.#obligations,
       table,
-      holder,
+      holder: name,
       policy: policyFor(table, policy),
       nullFields,
     };
@@ -328,7 +327,7 @@ export class TransactionRules {
           store,
           obligations,
           table,
-          holder: table,
+          holder: name,
           policy: policyFor(table, policy),
           nullFields: undefined,
         });
