@@ -301,6 +301,24 @@ test("IS-5: a row stays read back after a rollback of writes through another row
     await expect(async () => tx.commit()).rejects.toMatchObject({ retryable: true });
   }));
 
+test("a deletion of a range that declares its table includes the rows that were added before", () =>
+  inBothStores(async (store) => {
+    const Checked = rowType(
+      { id, extra: optional(new Int32()), group, note },
+      { key: "id", checks: { grouped: ["group", ">=", 0] } },
+    );
+    for (const [name, type] of Object.entries({ indexed: Wide, checked: Checked })) {
+      await store.transact((tx) => tx.write(name, Plain.toBatch([rowOf(5, 0), rowOf(7, 0)])));
+      const deleted = await store.transact(async (tx) => {
+        await tx.table(name, Plain).delete(0);
+        await STEPS.upsertBatch!(tx, name, 5, 3);
+        return tx.table(name, type as typeof Wide).deleteRange({ from: [5], to: [8] });
+      });
+      expect(deleted).toBe(3);
+      expect(await store.transact((tx) => tx.table(name, Plain).count())).toBe(0);
+    }
+  }));
+
 test("a deletion from an absent table does not decide its columns", () =>
   inBothStores(async (store) => {
     for (const step of ["upsert", "upsertBatch"]) {

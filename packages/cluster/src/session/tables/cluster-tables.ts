@@ -4,6 +4,7 @@
  */
 import type { MaybePromise, WantedPartitioning, WriteOptions } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { andThen } from "@khonsu/core/internal";
 import {
   type HandleStore,
   type HeapGuard,
@@ -146,8 +147,9 @@ export class ClusterTables implements TableStore, HandleStore {
 
   declare(change: () => MaybePromise<void>): void {
     const operation = this.#operation;
-    operation.awaited("define", change);
-    operation.forgetReads();
+    // The step has read the table as it was before.
+    const changing = andThen(change(), () => operation.forgetReads());
+    if (changing instanceof Promise) throw new MissingRead(changing);
   }
 
   together<I, T>(items: readonly I[], read: (item: I) => T): T[] {
