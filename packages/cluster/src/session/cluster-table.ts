@@ -369,7 +369,7 @@ export class ClusterTable<
     let first: MissingRead | undefined;
     if (operations.isIdle) {
       const result = operation.attempt(() => this.#attempt(operation, this.#type, method, given));
-      // The rules, and a read of all rows, may continue after the method has returned.
+      // The rules may continue after the method has returned.
       if (result instanceof Promise)
         return operations.modify(
           () => result as Promise<T>,

@@ -29,6 +29,7 @@ const CASES: [string, (tx: ClusterTransaction) => Promise<unknown>, unknown][] =
       { id: 2, place: 20 },
     ],
   ],
+  ["all rows without a row type", async (tx) => [...(await tx.table("t").rows())], [{ id: 1, place: 10 }]],
   [
     "the description",
     async (tx) => (await tx.describeTable("t"))?.columns.map(({ name }) => name),

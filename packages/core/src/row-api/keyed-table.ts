@@ -4,6 +4,7 @@
  * client of a cluster runs each as a step of its `TableStore`, so each does all its reads first.
  */
 
+import type { RecordBatch } from "apache-arrow";
 import { HEAP_BYTES } from "../access/heap-use.ts";
 import { changeOf, checkUnique, tryInsert } from "../access/row-writes.ts";
 import type { TableAccess, UsableState } from "../access/table-access.ts";
@@ -56,9 +57,11 @@ import { countOf, firstOf, pageOf, rowsIn } from "./table-ranges.ts";
 /** The part of a `TableStore` that a handle uses, and the rules that belong to it. @internal */
 export interface HandleStore
   extends PartitionSource,
-    Pick<TableStore, "changeDefinition" | "declare" | "layoutOf" | "open" | "readAll"> {
+    Pick<TableStore, "changeDefinition" | "declare" | "layoutOf" | "open"> {
   /** In a cluster its methods may return promises, which those of a handle pass on. */
   readonly rules: TransactionRules;
+  /** Like `readAll`, within a step. A client can then repeat a step whose columns were outdated. */
+  batchesOf(name: string): readonly RecordBatch[] | undefined;
 }
 
 /** An index of a table in an embedded store. */
@@ -173,10 +176,8 @@ export class KeyedTable<
    */
   rows(): Iterable<R> {
     this.#state.checkUsable(this.#scope);
-    const reading = this.#store.readAll(this.#name, false);
-    return andThen(reading, (batches) =>
-      batches === undefined ? [] : this.#type.each(batches),
-    ) as Iterable<R>;
+    const batches = this.#store.batchesOf(this.#name);
+    return batches === undefined ? [] : (this.#type.each(batches) as Iterable<R>);
   }
 
   /**

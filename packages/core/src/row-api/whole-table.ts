@@ -104,7 +104,7 @@ class BatchSource implements HandleStore {
     };
   }
 
-  readAll(): readonly RecordBatch[] | undefined {
+  batchesOf(): readonly RecordBatch[] | undefined {
     return this.#batch && [this.#batch];
   }
 

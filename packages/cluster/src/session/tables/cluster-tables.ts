@@ -182,6 +182,10 @@ export class ClusterTables implements TableStore, HandleStore {
     return value && chunksOf(value);
   }
 
+  batchesOf(name: string): readonly RecordBatch[] | undefined {
+    return this.#operation.awaited("all", () => this.readAll(name, false));
+  }
+
   async sizeToConvert(name: string): Promise<{ readonly rows: number; readonly bytes: number }> {
     const layout = this.layoutOf(name);
     const isWhole = layout === undefined || layout.isCopied;

@@ -106,6 +106,10 @@ export class EmbeddedTables implements TableStore, HandleStore {
     return contents && batchesOfContents(contents);
   }
 
+  batchesOf(name: string): readonly RecordBatch[] | undefined {
+    return this.readAll(name, false);
+  }
+
   add(key: string, rows: RecordBatch, policy: ConflictPolicy, isUpsert: boolean): void {
     (isUpsert ? upsert : append)(this.#state, key, rows, policy);
   }
