@@ -142,6 +142,28 @@ function slowDown(cluster: TestCluster, shard: number, milliseconds: number): vo
   }
 }
 
+test.each([
+  ["without rules", {}],
+  ["with a reference", { references: { toNext: { on: ["next"], table: "t" } } }],
+] as const)("an update that declares its table %s and adds a column checks the new index", (_, rules) =>
+  inCluster({ nodes: 1, shards: 1 }, async (cluster) => {
+    const session = cluster.node(1).session();
+    const Unique = rowType(
+      { id: new Int32(), seat: new Int32(), next: optional(new Int32()) },
+      { key: "id", indexes: { bySeat: { on: ["seat"], unique: true } }, ...rules },
+    );
+    const steps = async () => {
+      const rows = [1, 2].map((id) => ({ id, seat: 10 * id }));
+      await session.transact((tx) => tx.write("t", Before.toBatch(rows)));
+      await using tx = session.begin();
+      await tx.table("t", Unique).update(1, { seat: 20 });
+    };
+    await expect(cluster.runtime.settle(steps())).rejects.toMatchObject({
+      code: "KHONSU_CONSTRAINT_VIOLATED",
+    });
+  }),
+);
+
 test("TB-13: a long index build costs no leader and no commit, and other shards continue", () =>
   inCluster({ nodes: 3, shards: 3, restores: 0 }, async (cluster) => {
     const { runtime } = cluster;

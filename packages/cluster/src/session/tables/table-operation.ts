@@ -81,8 +81,11 @@ export class TableOperation {
     if (this.#results?.has(name) === true) return this.#results.get(name) as T;
     const result = read();
     if (!(result instanceof Promise)) return result;
-    this.#results ??= new Map();
-    throw new MissingRead(result.then((value) => this.#results!.set(name, value)));
+    const keep = (value: T) => {
+      // The earlier results may have been forgotten while this one was awaited.
+      this.#results = (this.#results ?? new Map()).set(name, value);
+    };
+    throw new MissingRead(result.then(keep));
   }
 
   /** Called when the operation has changed the table's definition. */
