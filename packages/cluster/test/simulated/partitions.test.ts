@@ -6,7 +6,7 @@ import {
   type ShardAccess,
 } from "@khonsu/cluster";
 import { rowType, type ScanOptions } from "@khonsu/core";
-import { PARTITION_PREFIX, PartitionLayout } from "@khonsu/core/tables";
+import { internalsOf, keyIndexOf, PARTITION_PREFIX, PartitionLayout } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { batch, inCluster, scanKeys } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
@@ -153,6 +153,53 @@ test("PT-6: while a shard is down, the other partitions serve, and a range over 
     for (const body of wide)
       await expect(run(body)).rejects.toMatchObject({ cause: { code: "KHONSU_UNAVAILABLE" } });
   }));
+
+/** Looks up shops by their keys, as a statement of SQL does. */
+async function lookUpShops(tx: ClusterTransaction, shops: readonly number[]): Promise<unknown[]> {
+  const table = internalsOf(tx).batchTable!("shops");
+  const wanted = Shop.toBatch(shops.map((shop) => ({ shop, sold: 0 })));
+  const found = await table.matching((await table.metadata())!, keyIndexOf("shop"), wanted);
+  return Shop.rows(found).map(({ shop }) => shop);
+}
+
+test("PT-13: a lookup of SQL sends one read to the partition of its row, and none to another", () =>
+  inCluster({ shards: SHARDS }, async (cluster) => {
+    await cluster.runtime.settle(cluster.node(1).session().transact(openShops));
+    const ofMarker = cluster.placement.shardOf("shops");
+    for (const [shard, shop] of SHOPS.entries()) {
+      const client = new Client(cluster);
+      const reads: number[] = [];
+      client.beforeRead = (each) => void reads.push(each);
+      const found = client.session.transact((tx) => lookUpShops(tx, [shop]));
+      expect(await cluster.runtime.settle(found)).toEqual([shop]);
+      expect(reads).toEqual([ofMarker, shard]);
+    }
+  }));
+
+const CHANGES: [string, Body, readonly number[]][] = [
+  [
+    "has got an index",
+    (tx) => tx.defineTable("shops", { key: "shop", indexes: { bySold: { on: ["sold"] } } }),
+    SHOPS.slice(1),
+  ],
+  ["was dropped", (tx) => tx.delete("shops"), []],
+];
+
+test.each(CHANGES)("under read committed SQL looks up rows of a table that %s", (_, change, expected) =>
+  inCluster({ nodes: 1, shards: SHARDS }, async (cluster) => {
+    const { session } = new Client(cluster);
+    const steps = async () => {
+      await session.transact((tx) => {
+        for (const shop of SHOPS) tx.table("shops", Shop).upsert({ shop, sold: 0 });
+      });
+      await using tx = session.begin({ isolation: "read-committed" });
+      await lookUpShops(tx, SHOPS.slice(0, 1));
+      await cluster.node(1).session().transact(change);
+      return await lookUpShops(tx, SHOPS.slice(1));
+    };
+    expect(await cluster.runtime.settle(steps())).toEqual(expected);
+  }),
+);
 
 test("PT-4: a read that is overtaken by the creation of its table finds no corruption", () =>
   inCluster({ shards: SHARDS }, async (cluster) => {

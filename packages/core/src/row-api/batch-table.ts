@@ -4,7 +4,7 @@
  */
 import type { Data, RecordBatch, Schema } from "apache-arrow";
 import { HEAP_BYTES } from "../access/heap-use.ts";
-import { LOOKUPS_MAX, type TableAccess } from "../access/table-access.ts";
+import { LOOKUPS_MAX } from "../access/table-access.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import type { TableStore } from "../access/table-store.ts";
 import { toRecordBatch } from "../arrow/batch-input.ts";
@@ -13,7 +13,8 @@ import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { noteUniqueKeys, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { batchOfFound, type Found } from "../engine/table-reader.ts";
+import { batchOfFound } from "../engine/table-reader.ts";
+import { findInPartitions } from "../partitions/find-rows.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
 import { writeRows } from "../partitions/write-rows.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
@@ -391,9 +392,15 @@ export class BatchTable {
   }
 
   #find(keyColumn: string, keys: readonly KeyValue[], isLookup: boolean): MaybePromise<RecordBatch> {
-    return this.#read(keyColumn, (open) =>
-      this.#store.together(keys, (key) => open.find(key, isLookup)).filter((found) => found !== undefined),
-    );
+    const store = this.#store;
+    return this.#read((layout, schema) => {
+      if (layout !== undefined) return findInPartitions(store, layout, { keyColumn, schema }, keys, isLookup);
+      const open = store.open(this.#name, keyColumn, schema);
+      const found = store
+        .together(keys, (key) => open.find(key, isLookup))
+        .filter((row) => row !== undefined);
+      return batchOfFound(open, found);
+    });
   }
 
   #select(
@@ -402,22 +409,24 @@ export class BatchTable {
     isLookup: boolean,
     within?: PartitionFilter,
   ): MaybePromise<RecordBatch> {
-    return this.#read(keyColumn, (open) =>
-      open.select(open.table.indexNumber(query.index), query, isLookup, within),
-    );
+    const store = this.#store;
+    return this.#read((layout, schema) => {
+      const open = layout
+        ? SpreadTable.open(store, layout, keyColumn)
+        : store.open(this.#name, keyColumn, schema);
+      return batchOfFound(open, open.select(open.table.indexNumber(query.index), query, isLookup, within));
+    });
   }
 
-  #read(keyColumn: string, rowsIn: (open: TableAccess) => readonly Found[]): MaybePromise<RecordBatch> {
-    const [access, store, name] = [this.#access, this.#store, this.#name];
-    return access.read(() =>
-      store.use(() => {
-        const layout = store.layoutOf(name);
-        const open = layout
-          ? SpreadTable.open(store, layout, keyColumn)
-          : store.open(name, keyColumn, access.schema());
-        return batchOfFound(open, rowsIn(open));
-      }),
-    );
+  #read(
+    step: (layout: PartitionLayout | undefined, schema: Schema) => RecordBatch,
+  ): MaybePromise<RecordBatch> {
+    const [access, store] = [this.#access, this.#store];
+    return access.read(() => {
+      // Under read committed the step may find that the table was dropped, and then run again.
+      const schema = access.schema();
+      return store.use(() => step(store.layoutOf(this.#name), schema));
+    });
   }
 }
 
