@@ -215,6 +215,23 @@ test("rows that are read together take one request, and later ones none inside a
     expect(ask.mock.calls.filter(([, { kind }]) => kind === "read")).toHaveLength(1);
   }));
 
+test("TB-9: a client's page is full although the transaction has deleted many rows at its start", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const session = outsideSession(cluster);
+    const rows = Indexed.toBatch(Array.from({ length: 50 }, (_, key) => rowOf(key, 0)));
+    const load = session.transact(async (tx) => {
+      await tx.defineTable("t", Indexed);
+      tx.append("t", rows);
+    });
+    await cluster.runtime.settle(load);
+    const page = session.transact(async (tx) => {
+      const table = tx.table("t", Indexed);
+      await table.deleteRange({ to: [40] });
+      return table.page({ limit: 2 });
+    });
+    expect((await cluster.runtime.settle(page)).rows.map((row) => row.id)).toEqual([40, 41]);
+  }));
+
 const Note = rowType({ id, note }, { key: "id" });
 const READ_COMMITTED = { isolation: "read-committed" } as const;
 
