@@ -25,6 +25,10 @@ async function ours(text: string): Promise<readonly string[]> {
   return linesOf(batches);
 }
 
+function refusalOf({ code, message }: Error & { code: string }): string {
+  return message.includes('Ambiguous reference to column name "rowid"') ? "ambiguous" : code;
+}
+
 function generateChange(
   random: Random,
   freeId: number,
@@ -92,7 +96,9 @@ test.for(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
     for (let count = 1; count <= STATEMENTS; count++) {
       const { text, isRefused } = generateChange(random, 100 * count);
       history.push(text);
-      if (isRefused) await expect(ours(text), text).rejects.toMatchObject({ code: "KHONSU_SQL_UNSUPPORTED" });
+      // Beside a second table, DuckDB itself may find a bare `rowid` ambiguous.
+      if (isRefused)
+        expect(await ours(text).catch(refusalOf), text).toMatch(/^(KHONSU_SQL_UNSUPPORTED|ambiguous)$/);
       else await compare(text);
       await compare("FROM t");
     }
