@@ -46,7 +46,10 @@ export type CallErrorCode =
   | "KHONSU_FUNCTION_UNKNOWN"
   /** The arguments cannot be decoded, or the validator has rejected them. `data` lists its issues. */
   | "KHONSU_INVALID_ARGUMENTS"
-  /** The function has thrown an error that is not an `AppError`. `data.id` identifies it in the log. */
+  /**
+   * The function has thrown an error that is not an `AppError`. `data.id` identifies it in the log. If a row
+   * has broken a rule, `data.violation` is the code of that error, and `data.rule` names the rule or index.
+   */
   | "KHONSU_FUNCTION_FAILED"
   /** The request, the call id or an option is malformed. */
   | "KHONSU_INVALID_OPTION"

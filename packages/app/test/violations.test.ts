@@ -93,6 +93,29 @@ describe.each(STORES)("on %s", (_, open) => {
     ]);
   });
 
+  test("the reply names the violated rule, and has no value of the row", async () => {
+    await using on = await shop();
+    const violation = "KHONSU_CONSTRAINT_VIOLATED";
+    for (const [call, rule] of [
+      [1, "ofShow"],
+      [3, "notOversold"],
+      [2, undefined],
+      [2, "primary key"],
+    ] as const) {
+      const error = await finished(
+        on,
+        on.api.perform(call).then(
+          () => undefined,
+          (thrown) => thrown,
+        ),
+      );
+      if (rule === undefined) continue;
+      expect(error).toMatchObject({ code: "KHONSU_FUNCTION_FAILED", message: expect.stringContaining(rule) });
+      expect(error.data).toEqual({ id: expect.any(String), violation, rule });
+      expect(error.message).not.toMatch(/opera|gala/);
+    }
+  });
+
   test("only the violating jobs of a batch fail", async () => {
     await using on = await shop();
     await finished(on, on.api.later([0, 1, 3, 4, 9]));

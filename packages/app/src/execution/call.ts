@@ -42,7 +42,7 @@ export interface Call extends CallIdentity {
   readonly onFailure: ((error: unknown) => void) | undefined;
 }
 
-/** AP-9: the reply to a call that has failed. Only an `AppError` and a timeout say why. */
+/** AP-9: the reply to a call that has failed. Only an `AppError`, a timeout and a violation say why. */
 export function failureReply(
   { name, onFailure, user }: Pick<Call, "name" | "onFailure"> & Partial<Pick<Call, "user">>,
   thrown: unknown,
@@ -58,7 +58,17 @@ export function failureReply(
   const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
   environment.onEvent({ kind: "failed", name, id, error, user: user?.id });
   onFailure?.(error);
-  return refusal("KHONSU_FUNCTION_FAILED", `${name} has failed; the log has the details under ${id}`, { id });
+  const violated = violationOf(error);
+  const what = violated === undefined ? "failed" : `violated the rule ${JSON.stringify(violated.rule)}`;
+  const message = `${name} has ${what}; the log has the details under ${id}`;
+  return refusal("KHONSU_FUNCTION_FAILED", message, { id, ...violated });
+}
+
+/** The message and the other members of the error have values of rows, which the caller may not read. */
+function violationOf(error: unknown): { readonly violation: string; readonly rule: string } | undefined {
+  if (!isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) return undefined;
+  const { index, rule = index } = error as { readonly index?: unknown; readonly rule?: unknown };
+  return typeof rule === "string" ? { violation: error.code, rule } : undefined;
 }
 
 /** AP-6: the error of a commit hook, also of an asynchronous one, is only reported. */
