@@ -13,14 +13,12 @@ import {
 } from "@khonsu/app/internal";
 import type { ShardAccess } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
-import { type ClusterSecret, connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
+import { connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
-import { NodeError } from "../node/config/errors.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { Telemetry } from "../node/metrics/telemetry.ts";
-import { authenticatesPeers } from "../node/security/open-to-peers.ts";
 import { AppLog } from "./app-log.ts";
 import { appRoute } from "./app-route.ts";
 import { AppSocket, type AppSocketOptions } from "./app-socket.ts";
@@ -37,7 +35,6 @@ import { Users } from "./users.ts";
 export interface AppHostOptions {
   readonly config: NodeConfig;
   readonly settings: AppSettings;
-  readonly secret: ClusterSecret | undefined;
   /** @param wrap receives the access to the shards, and returns the one that the store uses */
   readonly storeWith: (wrap: (shards: ShardAccess) => ShardAccess) => AppStore;
   readonly telemetry: Pick<Telemetry, "log" | "metrics">;
@@ -83,11 +80,7 @@ export class AppHost {
    * @throws NodeError `KHONSU_APP_FAILED`, `KHONSU_CONFIG_INVALID`
    */
   static async open(options: AppHostOptions): Promise<AppHost> {
-    const { config, secret, settings, storeWith, telemetry } = options;
-    if (config.users !== undefined && !authenticatesPeers(config, secret)) {
-      const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
-      throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
-    }
+    const { config, settings, storeWith, telemetry } = options;
     const recent = new RecentLines();
     const logger = recent.keepingErrorsOf(telemetry.log);
     const log = new AppLog(logger);

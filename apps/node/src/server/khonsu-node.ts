@@ -57,7 +57,7 @@ import { RecordFile } from "../node/record-file.ts";
 import { ResourceGuard, withResourceGuard } from "../node/resource-guard.ts";
 import type { RunningNode } from "../node/running-node.ts";
 import { HostCheck } from "../node/security/host-check.ts";
-import { isOpenToPeers, OPEN_TO_PEERS } from "../node/security/open-to-peers.ts";
+import { authenticatesPeers, isOpenToPeers, OPEN_TO_PEERS } from "../node/security/open-to-peers.ts";
 import { rankOf } from "../node/security/request-rank.ts";
 import { SecretReloader } from "../node/security/secret-reloader.ts";
 import { TlsReloader } from "../node/security/tls-reloader.ts";
@@ -177,7 +177,11 @@ export class KhonsuNode implements RunningNode {
     await this.#onOwned?.();
     const tls = await readIdentity(this.#config.tls);
     const secret = await readSecret(this.#config);
-    this.#app = await this.#openApp(secret);
+    if (this.#config.users !== undefined && !authenticatesPeers(this.#config, secret)) {
+      const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
+      throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
+    }
+    this.#app = await this.#openApp();
     const peers = this.#openPeers(tls, secret);
     const member = await this.#openMember(peers);
     await this.#listen(tls, peers, member);
@@ -350,7 +354,7 @@ export class KhonsuNode implements RunningNode {
     return this.#session;
   }
 
-  async #openApp(secret: ClusterSecret | undefined): Promise<AppHost | undefined> {
+  async #openApp(): Promise<AppHost | undefined> {
     const config = this.#config;
     const { app: settings } = config;
     if (settings === undefined) return undefined;
@@ -368,7 +372,6 @@ export class KhonsuNode implements RunningNode {
     return AppHost.open({
       config,
       settings,
-      secret,
       storeWith: (wrap) => this.#appStore(wrap),
       telemetry: this.#telemetry,
       forwarding,

@@ -111,7 +111,7 @@ test.each<[string, Partial<NodeConfigInput>]>([
   ["set pages to", { pages: "public" }],
   ["without a cluster secret", { secret: undefined }],
   ["without a cluster secret", { secret: `${"s".repeat(20)},none` }],
-  ["there is no app", { app: undefined }],
+  ["any user could join as a node", { app: undefined, secret: undefined }],
   ["exactly one of them", { users: USERS }],
   ["users.audience: it is required", { users: { ...settings, audience: undefined } }],
   ["excludes public keys", { users: { ...settings, algorithms: ["HS256", "ES256"] } }],

@@ -82,7 +82,6 @@ export type AppSettings = z.output<typeof appSettings>;
 export type UserSettings = z.output<typeof userSettings>;
 
 interface Settings {
-  readonly app?: AppSettings | undefined;
   readonly users?: UserSettings | undefined;
   readonly pages: string;
   readonly tokens?: string | undefined;
@@ -90,10 +89,9 @@ interface Settings {
 }
 
 /** AP-12. The cluster secret is in a file, so the node checks it when it starts. */
-export function problemsOfUsers({ app, pages, tls, tokens, users }: Settings): string[] {
+export function problemsOfUsers({ pages, tls, tokens, users }: Settings): string[] {
   if (users === undefined) return [];
   const problems: string[] = [];
-  if (app === undefined) problems.push("users: there is no app for them to call; set app.module");
   if (tokens === undefined && tls?.clientCa === undefined)
     problems.push("users: without tokens or tls.clientCa, anyone can read and change all data");
   if (pages === "public")

@@ -116,6 +116,20 @@ test("flags override the environment, which overrides the file", async () => {
   });
 });
 
+test("the module of a flag is looked for in the current directory, and then beside the file", async () => {
+  const path = file("module.json", JSON.stringify(SMALL));
+  const moduleOf = async (given: string) =>
+    (await loadConfig({ file: path, flags: [`app.module=${given}`] })).app?.module;
+  expect(await moduleOf("package.json")).toBe(join(process.cwd(), "package.json"));
+  expect(await moduleOf("beside.mjs")).toBe(join(path, "..", "beside.mjs"));
+});
+
+test("a node with users needs no app, so that it can start without one for a restore", async () => {
+  const users = { issuer: "https://login.example", audience: "shop", jwks: "https://login.example/keys" };
+  const settings = { ...SMALL, users, tokens: "tokens.json", pages: "clients" };
+  expect(await loadConfig({ file: file("users.json", JSON.stringify(settings)) })).toMatchObject({ users });
+});
+
 test("addresses to join are a comma-separated list", async () => {
   const { bootstrap: _, ...rest } = SMALL;
   const config = await loadConfig({

@@ -3,6 +3,7 @@
  * names each invalid value.
  */
 
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { YAMLError } from "yaml";
 import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
@@ -33,7 +34,17 @@ export interface ConfigSources {
 export async function loadConfig({ file, environment = {}, flags = [] }: ConfigSources): Promise<NodeConfig> {
   const base = file === undefined ? process.cwd() : dirname(resolve(file));
   const given = file === undefined ? {} : withCurrentNames(await read(file));
-  return checkConfig(fromFlags(given, [...settingsIn(environment), ...flags]), base, file);
+  const overrides = [...settingsIn(environment), ...flags].map(withModuleFromHere);
+  return checkConfig(fromFlags(given, overrides), base, file);
+}
+
+/**
+ * A module that a flag or a variable names is looked for in the current directory first. Other paths start at
+ * the file's directory wherever they are given, since a node would not find its data otherwise.
+ */
+function withModuleFromHere(setting: string): string {
+  const [, path] = /^app\.module=(.+)$/s.exec(setting) ?? [];
+  return path !== undefined && existsSync(path) ? `app.module=${resolve(path)}` : setting;
 }
 
 /**
