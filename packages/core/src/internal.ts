@@ -24,6 +24,7 @@ export {
   textTypeOf,
   uuidOfDigits,
 } from "./arrow/text-types.ts";
+export { EarliestTimer } from "./earliest-timer.ts";
 export { ROW_WRITES_MAX, rowsOfBatch } from "./engine/batch-rows.ts";
 export { bindingOf, bindTable } from "./engine/cell-binding.ts";
 export {
@@ -67,13 +68,14 @@ export { joinParts } from "./ipc/stream-writer.ts";
 export { decideConflict } from "./isolation/conflict-decision.ts";
 export { refuseUnknownBounds } from "./key.ts";
 export type { SteppedQuery } from "./live/live-options.ts";
+export { pauseUnlessAborted } from "./runtime.ts";
 export type { TableMutation } from "./storage/mutation.ts";
 export { isJobTable, isSystemTable } from "./system-tables.ts";
 export { keyMismatch } from "./table/definition.ts";
 export { isRefusal } from "./table/refusal.ts";
 export { altersWrite, failOnConflict } from "./transaction/conflict-policy.ts";
 export { type AddedRows, isAddition, MergeOperation } from "./transaction/merge-operation.ts";
-export { silence } from "./transaction/operation-queue.ts";
+export { OperationQueue, silence } from "./transaction/operation-queue.ts";
 export { checkCount } from "./transaction/options.ts";
 export { andThen, untilAborted } from "./transaction/promise.ts";
 export { isDate, isFloat32Array, isMap, isUint8Array } from "./value-kinds.ts";

@@ -29,3 +29,21 @@ export const systemRuntime: Runtime = {
     return () => clearTimeout(timer);
   },
 };
+
+/** Resolves after the time, or as soon as the signal is aborted. @internal */
+export function pauseUnlessAborted(
+  runtime: Runtime,
+  milliseconds: number,
+  signal: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      signal.removeEventListener("abort", end);
+      cancel();
+      resolve();
+    };
+    const cancel = runtime.schedule(milliseconds, end);
+    signal.addEventListener("abort", end);
+    if (signal.aborted) end();
+  });
+}

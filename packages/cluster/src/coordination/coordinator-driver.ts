@@ -15,12 +15,12 @@ import {
   type TransactionId,
 } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
+import { EarliestTimer } from "@khonsu/core/internal";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";
 import { transferMs } from "../ports/transfer-time.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import { type Commitment, mergeCommitments, type ShardTransaction } from "../shard/transaction.ts";
 import { uploadApplyMs } from "../shard/uploads/payloads.ts";
-import { EarliestTimer } from "../time/earliest-timer.ts";
 import { type LedHere, OnePhaseCommits } from "./one-phase-commits.ts";
 import { Participants, type ParticipantsOptions } from "./participants.ts";
 

@@ -5,6 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
+import { EarliestTimer } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 import { releaseOf } from "../ports/claim-request.ts";
@@ -21,7 +22,6 @@ import type { Transport } from "../ports/transport.ts";
 import { reasonOf } from "../ports/unknown-request.ts";
 import { isEmptyRead } from "../shard/read.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
-import { EarliestTimer } from "../time/earliest-timer.ts";
 import { backoff, pause } from "../time/pause.ts";
 
 export interface RouterOptions {

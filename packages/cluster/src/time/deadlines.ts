@@ -3,7 +3,7 @@
  * so one timer serves them all.
  */
 import type { Runtime } from "@khonsu/core";
-import { EarliestTimer } from "./earliest-timer.ts";
+import { EarliestTimer } from "@khonsu/core/internal";
 
 /** The consumed part of the list is dropped once it has this many items and is the larger part. */
 const USED_MAX = 64;

@@ -2,6 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import type { Runtime } from "@khonsu/core";
+import { pauseUnlessAborted } from "@khonsu/core/internal";
 import {
   Health,
   type HealthCheckResponse,
@@ -37,7 +38,11 @@ export function registerHealth(router: ConnectRouter, options: HealthOptions): v
       throw new ConnectError("too many health watches are open", Code.ResourceExhausted);
     streams++;
     try {
-      for (let last: Status | undefined; !signal.aborted; await pause(runtime, LOOK_MS, signal)) {
+      for (
+        let last: Status | undefined;
+        !signal.aborted;
+        await pauseUnlessAborted(runtime, LOOK_MS, signal)
+      ) {
         const status = statusOf(service);
         if (status !== last) yield create(HealthCheckResponseSchema, { status });
         last = status;
@@ -60,18 +65,4 @@ export function registerHealth(router: ConnectRouter, options: HealthOptions): v
     },
     { readMaxBytes: REQUEST_BYTES_MAX },
   );
-}
-
-/** Resolves after the time, or when the signal is aborted. */
-function pause(runtime: Runtime, milliseconds: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      signal.removeEventListener("abort", end);
-      cancel();
-      resolve();
-    };
-    const cancel = runtime.schedule(milliseconds, end);
-    signal.addEventListener("abort", end);
-    if (signal.aborted) end();
-  });
 }

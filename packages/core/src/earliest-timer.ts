@@ -2,7 +2,7 @@
  * One timer for many deadlines, set for the earliest of them. Nearly all of them are cancelled in time, and a
  * timer for each would cost as much as the work that it guards.
  */
-import type { Runtime } from "@khonsu/core";
+import type { Runtime } from "./runtime.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
