@@ -59,6 +59,30 @@ export const HELP: Readonly<Record<string, CommandHelp>> = {
     summary: "calls a function of the app that the nodes run",
     examples: [`khonsu call greet '{"name": "Ada"}'`, `khonsu call greet '{"name": "Ada"}' --as ada`],
   },
+  jobs: {
+    summary: "lists, retries, cancels, pauses and resumes the app's jobs",
+    examples: ["khonsu jobs"],
+  },
+  "jobs list": {
+    summary: "lists the jobs",
+    examples: ["khonsu jobs list --state failed"],
+  },
+  "jobs retry": {
+    summary: "runs failed jobs again",
+    examples: ["khonsu jobs retry charge"],
+  },
+  "jobs cancel": {
+    summary: "removes jobs that wait or have failed",
+    examples: ["khonsu jobs cancel charge --failed"],
+  },
+  "jobs pause": {
+    summary: "starts no further jobs",
+    examples: ["khonsu jobs pause charge"],
+  },
+  "jobs resume": {
+    summary: "lets paused jobs run",
+    examples: ["khonsu jobs resume"],
+  },
   import: {
     summary: "loads files as one table, or split into many keys",
     examples: [

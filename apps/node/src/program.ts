@@ -13,6 +13,7 @@ import { exportCommand } from "./commands/export.ts";
 import { getCommand } from "./commands/get.ts";
 import { helpCommand } from "./commands/help.ts";
 import { importCommand } from "./commands/import.ts";
+import { jobsCommand } from "./commands/jobs.ts";
 import { membersCommand } from "./commands/members.ts";
 import { putCommand } from "./commands/put.ts";
 import { restoreCommand } from "./commands/restore.ts";
@@ -47,6 +48,7 @@ const GROUPS: Readonly<Record<string, readonly (() => Command)[]>> = {
     txnCommand,
     watchCommand,
     callCommand,
+    jobsCommand,
   ],
   "Files:": [importCommand, exportCommand, backupCommand, restoreCommand],
   "More:": [demoCommand, completionCommand, helpCommand],

@@ -11,9 +11,16 @@ import {
 } from "@khonsu/core";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
-import { ACTION_TIMEOUT_DEFAULT_MS, type ActionContext, type ActionOutcome, type Jobs } from "./job-api.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  type ActionContext,
+  type ActionOutcome,
+  type Jobs,
+  type RunningJob,
+} from "./job-api.ts";
 import { beginLifetime, type Hold } from "./lifetime.ts";
 import { hasPlaceholders, isPartitionRoute, partsOfRoute, ROUTE_LENGTH_MAX } from "./route.ts";
+import { problemOfSchedule } from "./schedule.ts";
 
 /** Row types by table name. */
 export type TableTypes = Readonly<
@@ -39,20 +46,26 @@ export interface User {
 /** Who may call a function: signed-in users, anyone, or only clients that have access to all data. */
 export type Access = "user" | "public" | "internal";
 
-export interface MigrationContext<T extends TableTypes> {
+interface TablesContext<T extends TableTypes> {
   readonly tables: Tables<T>;
   /** The transaction, for anything but the rows of `tables`. */
   readonly tx: TransactionContext;
 }
 
-export interface FunctionContext<T extends TableTypes, A extends Access = "user">
-  extends MigrationContext<T> {
+export interface MigrationContext<T extends TableTypes> extends TablesContext<T> {
+  /** Its default route is that of the app. */
+  readonly jobs: Jobs;
+}
+
+export interface FunctionContext<T extends TableTypes, A extends Access = "user"> extends TablesContext<T> {
   readonly user: A extends "user" ? User : A extends "public" ? User | undefined : undefined;
 }
 
 export interface MutationContext<T extends TableTypes, A extends Access = "user">
   extends FunctionContext<T, A> {
   readonly jobs: Jobs;
+  /** Defined if the mutation or `finish` runs as a job. */
+  readonly job?: RunningJob | undefined;
 }
 
 export interface Migration<T extends TableTypes> {
@@ -88,13 +101,20 @@ export interface MutationOptions<
   A extends Access,
   R,
 > extends Omit<FunctionOptions<T, S, A, R>, "run"> {
-  /** How often it runs as a job at most, while it fails with other errors than `AppError`. Default: 10. */
+  /**
+   * How often it runs as a job at most, while it fails with other errors than `AppError`. Default: 10, or 1
+   * for each run of a recurring mutation.
+   */
   readonly attempts?: number;
   /**
    * Runs it at each multiple of this many milliseconds since 1970. It must be internal, take no arguments,
    * and have no placeholder in its route. Default: it does not recur.
    */
   readonly everyMs?: number;
+  /** Runs it at the times of a cron expression, such as "0 9 * * MON-FRI", in place of `everyMs`. */
+  readonly cron?: string;
+  /** The time zone of `cron`, such as "Europe/Berlin". Default: "UTC". */
+  readonly timeZone?: string;
   /** The body of a transaction. It may run more than once, so side effects belong in an action. */
   run(context: MutationContext<T, A>, args: ArgumentsOf<S>): R;
 }
@@ -132,6 +152,10 @@ export interface AppFunction<Args = unknown, Result = unknown, Kind = "query" | 
   readonly attempts?: number | undefined;
   /** @internal */
   readonly everyMs?: number | undefined;
+  /** @internal */
+  readonly cron?: string | undefined;
+  /** @internal */
+  readonly timeZone?: string | undefined;
   /** Only an action has these, and its `run` is unused. @internal */
   readonly action?: ActionParts;
   /** Exists only for the compiler. */
@@ -213,7 +237,7 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   const names = migrations.map(({ name }) => name);
   const invalid = names.findIndex((name, i) => typeof name !== "string" || names.indexOf(name) < i);
   if (invalid >= 0) throw new TypeError(`Cannot define migration ${invalid + 1}: it needs a unique name`);
-  const [defaultRoute = "app"] = Object.keys(tables);
+  const defaultRoute = defaultRouteOf(tables);
   const { hold, signal } = beginLifetime();
   return {
     signal,
@@ -231,12 +255,17 @@ export function app<T extends TableTypes>({ tables, migrations = [] }: AppOption
   };
 }
 
+/** @internal */
+export function defaultRouteOf(tables: TableTypes): string {
+  return Object.keys(tables)[0] ?? "app";
+}
+
 type AnyOptions = MutationOptions<TableTypes, StandardSchemaV1 | undefined, Access, unknown>;
 type AnyActionOptions = ActionOptions<TableTypes, StandardSchemaV1 | undefined, unknown>;
 
 const OPTIONS: Readonly<Record<AppFunction["kind"], readonly string[]>> = {
   query: ["args", "access", "route", "run"],
-  mutation: ["args", "access", "route", "attempts", "everyMs", "run"],
+  mutation: ["args", "access", "route", "attempts", "everyMs", "cron", "timeZone", "run"],
   action: ["args", "attempts", "timeoutMs", "finish", "run"],
 };
 
@@ -246,15 +275,27 @@ function functionOf(
   defaultRoute: string,
   tables: TableTypes,
 ): AppFunction {
-  const { access = "user", args, attempts, everyMs, route = defaultRoute } = options;
+  const { access = "user", args, attempts, cron, everyMs, route = defaultRoute, timeZone } = options;
   const refuse = checkOptions(kind, options);
   if (!ACCESS.includes(access)) throw refuse(`access must be one of ${ACCESS.join(", ")}`);
   checkRoute(route, tables, refuse);
-  if ((attempts ?? everyMs) !== undefined && access !== "internal")
-    throw refuse('attempts and everyMs are for jobs, which need access "internal"');
-  if (everyMs !== undefined && (args !== undefined || hasPlaceholders(route)))
-    throw refuse("with everyMs it can have neither args nor a placeholder in its route");
-  return { kind, access, route, args, run: options.run as AppFunction["run"], attempts, everyMs };
+  if ((attempts ?? everyMs ?? cron) !== undefined && access !== "internal")
+    throw refuse('attempts, everyMs and cron are for jobs, which need access "internal"');
+  if ((everyMs ?? cron) !== undefined && (args !== undefined || hasPlaceholders(route)))
+    throw refuse("with everyMs or cron it can have neither args nor a placeholder in its route");
+  const problem = problemOfSchedule(options);
+  if (problem !== undefined) throw refuse(problem);
+  return {
+    kind,
+    access,
+    route,
+    args,
+    run: options.run as AppFunction["run"],
+    attempts,
+    everyMs,
+    cron,
+    timeZone,
+  };
 }
 
 /** @internal */

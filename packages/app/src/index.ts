@@ -33,10 +33,16 @@ export type { AppStore } from "./execution/call.ts";
 export type {
   ActionContext,
   ActionOutcome,
+  EndedJob,
+  FailedRun,
+  JobKey,
   JobOptions,
+  JobReport,
   JobRouteOptions,
   Jobs,
   JobTarget,
+  RunJobsResult,
+  RunningJob,
 } from "./job-api.ts";
 export type { AppEvent, AppLimits, StartAppOptions } from "./options.ts";
 export { type CallRequest, type RunningApp, startApp } from "./running-app.ts";

@@ -18,6 +18,20 @@ export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts"
 export type { AppCode, Supervisor } from "./execution/supervisor.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
+export {
+  cancelJobs,
+  findJobs,
+  type JobChanges,
+  type JobFilter,
+  jobSettingsOf,
+  pauseJobs,
+  pauseRestoredJobs,
+  resumeJobs,
+  retryJobs,
+} from "./jobs/job-admin.ts";
+export type { RunEnd } from "./jobs/job-run.ts";
+export { ALL_FUNCTIONS, isMoving, type JobSettings, pauseOf, readMarker } from "./jobs/job-settings.ts";
+export type { JobSteps } from "./jobs/job-steps.ts";
 export { type JobSummary, summarizeJobs } from "./jobs/job-summary.ts";
 export { listJobTables, routeOfJobTable } from "./jobs/job-table.ts";
 export { type FollowLedKeys, ShardJobs } from "./jobs/shard-jobs.ts";

@@ -40,9 +40,17 @@ export type AppEvent =
       readonly error: unknown;
       /** The id of the user who has called the function. */
       readonly user?: string | undefined;
+      /** Defined if the function has run as a job. */
+      readonly job?: { readonly id: string; readonly attempt: number } | undefined;
     }
   /** The job with this id will not run again, or the action has ended with an error. */
-  | { readonly kind: "jobFailed"; readonly name: string; readonly id: string; readonly error: unknown }
+  | {
+      readonly kind: "jobFailed";
+      readonly name: string;
+      readonly id: string;
+      readonly attempt?: number;
+      readonly error: unknown;
+    }
   | { readonly kind: "hookFailed"; readonly name: string; readonly error: unknown }
   | { readonly kind: "storeFailed"; readonly error: unknown }
   | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }

@@ -11,23 +11,24 @@ import { partsOfRoute, withPartitionCount } from "./route.ts";
 export interface RoutedApp extends App {
   /** The functions as they were defined, which is how `jobs.add` gets them. */
   readonly defined: App["functions"];
-  /** The stored form of any route. */
-  readonly storedRoute: (route: string) => string;
+  /** The number of partitions of each table, which is 0 for an ordinary one. */
+  readonly partitions: ReadonlyMap<string, number>;
 }
 
 export async function routeApp(tx: TransactionContext, app: App): Promise<RoutedApp> {
-  const counts = new Map<string, number | undefined>();
+  const partitions = new Map<string, number>();
   for (const name of Object.keys(app.tables)) {
-    if (partitionColumnsOf(app.tables, name).length > 0)
-      counts.set(name, (await internalsOf(tx).batchTable!(name).metadata())?.definition?.partitioning?.count);
+    const isPartitioned = partitionColumnsOf(app.tables, name).length > 0;
+    const metadata = isPartitioned ? await internalsOf(tx).batchTable!(name).metadata() : undefined;
+    partitions.set(name, metadata?.definition?.partitioning?.count ?? 0);
   }
   const storedRoute = (route: string): string => {
-    const count = counts.get(partsOfRoute(route)?.table ?? "");
-    return count === undefined ? route : withPartitionCount(route, count);
+    const count = partitions.get(partsOfRoute(route)?.table ?? "");
+    return count ? withPartitionCount(route, count) : route;
   };
   const functions = Object.entries(app.functions).map(([name, each]) => {
     const route = storedRoute(each.route);
     return [name, route === each.route ? each : { ...each, route }];
   });
-  return { ...app, functions: Object.fromEntries(functions), defined: app.functions, storedRoute };
+  return { ...app, functions: Object.fromEntries(functions), defined: app.functions, partitions };
 }

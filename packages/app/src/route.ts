@@ -45,6 +45,47 @@ export function hasPlaceholders(route: string): boolean {
   return route.search(PLACEHOLDER) >= 0;
 }
 
+export function placeholdersOf(route: string): string[] {
+  return Array.from(route.matchAll(PLACEHOLDER), ([, name]) => name!);
+}
+
+/** The values with which a route of the form `table(value, …)` names a partition. */
+export function valuesOfRoute(route: string, text: string | undefined): string[] {
+  const args = parsed(text ?? "null");
+  return partsOfRoute(route)!.values.map((value) => {
+    const name = ARGUMENT.exec(value)?.[1];
+    return name === undefined ? value : textOf(args?.[name]);
+  });
+}
+
+/** The arguments that a placeholder can stand for. */
+export function routableArguments(text: string | undefined): Map<string, unknown> {
+  const args = text?.startsWith("{") ? parsed(text) : null;
+  const isRoutable = ([, value]: [string, unknown]) =>
+    textOf(value) !== "" && textOf(value).length <= ROUTE_LENGTH_MAX;
+  return new Map(Object.entries(args ?? {}).filter(isRoutable));
+}
+
+/** Whether some arguments and some number of partitions fill the route in to this one. */
+export function mayFillTo(route: string, filled: string): boolean {
+  const partition = partitionNameOf(filled);
+  if (partition !== undefined) return partsOfRoute(route)?.table === partition.table;
+  const parts = route.split(/\{\w+\}/);
+  if (parts.length === 1) return route === filled;
+  return (
+    filled.startsWith(parts[0]!) &&
+    filled.endsWith(parts.at(-1)!) &&
+    parts.every((part) => filled.includes(part))
+  );
+}
+
+/** The inverse of `withPartitionCount`, for a route with placeholders. An ordinary route has the count 0. */
+export function withoutPartitionCount(stored: string): { readonly route: string; readonly count: number } {
+  if (!isPartitionRoute(stored)) return { route: stored, count: 0 };
+  const space = stored.indexOf(" ");
+  return { route: stored.slice(space + 1), count: Number(stored.slice(PARTITION_PREFIX.length, space)) };
+}
+
 /**
  * Any arguments have a route. A value that cannot be part of a key leaves its placeholder as it is.
  * @param text the arguments as JSON
@@ -68,15 +109,10 @@ let last: { readonly route: string; readonly text: string | undefined; readonly 
 /** An argument that is no integer or text counts as empty text. */
 function partitionFor(route: string, text: string | undefined): string {
   if (last?.route === route && last.text === text) return last.key;
-  const space = route.indexOf(" ");
-  const count = Number(route.slice(PARTITION_PREFIX.length, space));
-  const { table, values } = partsOfRoute(route.slice(space + 1))!;
-  const args = parsed(text ?? "null");
+  const { count, route: named } = withoutPartitionCount(route);
+  const { table } = partsOfRoute(named)!;
   let hash = 0;
-  for (const value of values) {
-    const name = ARGUMENT.exec(value)?.[1];
-    hash = hashOfPartitionValue(cellOfText(name === undefined ? value : textOf(args?.[name])) ?? "", hash);
-  }
+  for (const value of valuesOfRoute(named, text)) hash = hashOfPartitionValue(cellOfText(value) ?? "", hash);
   last = {
     route,
     text,

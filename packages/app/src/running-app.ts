@@ -19,9 +19,12 @@ import { OutcomeRoutes } from "./execution/outcome-routes.ts";
 import { expiredReply, INLINE_LENGTH_MAX, type OutcomeKey, outcomeKeyOf } from "./execution/outcomes.ts";
 import type { Supervisor } from "./execution/supervisor.ts";
 import { frozenUser } from "./frozen-user.ts";
+import type { RunJobsResult } from "./job-api.ts";
+import { newJobId } from "./jobs/job-id.ts";
 import { JobSteps } from "./jobs/job-steps.ts";
 import { type JobScope, jobNamesOf, jobWritersOf } from "./jobs/job-writer.ts";
-import { runDueJobs, StoreJobs } from "./jobs/store-jobs.ts";
+import { runDueJobs } from "./jobs/run-due-jobs.ts";
+import { StoreJobs } from "./jobs/store-jobs.ts";
 import { LocalChannel } from "./live/local-channel.ts";
 import { QuerySource } from "./live/query-source.ts";
 import type { StartAppOptions } from "./options.ts";
@@ -79,14 +82,18 @@ export async function deployApp<A extends App>(
   app: A,
   store: AppStore,
   options: StartAppOptions,
-  control: DeploymentControl & { readonly supervisor?: Supervisor | undefined },
+  control: DeploymentControl & {
+    readonly supervisor?: Supervisor | undefined;
+    /** Equal for all starts of the same code. Default: each start is a new version. */
+    readonly version?: string | undefined;
+  },
 ): Promise<RunningApp<A>> {
   provideCodec(codec);
   const environment = environmentOf(options, control.supervisor);
   const routed = await prepareStore(app, store, environment, control);
   const routes = new OutcomeRoutes(routed, store, environment);
   await routes.open();
-  return new RunningApp<A>(routed, store, routes, environment);
+  return new RunningApp<A>(routed, store, routes, environment, control.version);
 }
 
 export class RunningApp<A extends App = App> implements AsyncDisposable {
@@ -117,7 +124,13 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
   #isClosed = false;
 
   /** @internal */
-  constructor(app: RoutedApp, store: AppStore, routes: OutcomeRoutes, environment: Environment) {
+  constructor(
+    app: RoutedApp,
+    store: AppStore,
+    routes: OutcomeRoutes,
+    environment: Environment,
+    version?: string,
+  ) {
     this.#app = app;
     this.#store = store;
     this.#environment = environment;
@@ -135,10 +148,15 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
       onAdded: undefined,
     };
     this.#jobsIn = jobWritersOf(jobScope);
-    this.jobSteps = new JobSteps(app, store, jobScope, (call) => {
-      const { route } = call.definition;
-      return this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(route).add(call, route);
-    });
+    this.jobSteps = new JobSteps(
+      store,
+      jobScope,
+      version ?? (jobScope.names.size === 0 ? "" : newJobId(environment)),
+      (call) => {
+        const { route } = call.definition;
+        return this.#isClosed ? Promise.resolve(UNAVAILABLE) : this.#queueOf(route).add(call, route);
+      },
+    );
   }
 
   /** An app without a function that can be a job does not look for any. @internal */
@@ -161,13 +179,14 @@ export class RunningApp<A extends App = App> implements AsyncDisposable {
    * await running.runJobs(Date.now() + 60_000);
    * ```
    * @param time a `Date`, or milliseconds since 1970. Default: the present.
+   * @returns what has run and what has failed
    * @throws CallError `KHONSU_INVALID_OPTION`, `KHONSU_UNAVAILABLE`; the errors of the store
    */
-  async runJobs(time: Date | number = this.#environment.wallClock()): Promise<void> {
+  async runJobs(time: Date | number = this.#environment.wallClock()): Promise<RunJobsResult> {
     const refuse = (why: string) => new CallError("KHONSU_INVALID_OPTION", `Cannot run the jobs: ${why}`);
     if (this.#jobs !== undefined) throw refuse('start the app with the option jobs: "manual"');
     if (Number.isNaN(+new Date(+time))) throw refuse(`${time} is not a time`);
-    await runDueJobs(this.jobSteps, Math.floor(+time));
+    return (await runDueJobs(this.jobSteps, Math.floor(+time))) as RunJobsResult;
   }
 
   /**

@@ -48,8 +48,10 @@ describe.each(STORES)("on %s", (_, open) => {
       Promise.all(Object.keys(seen).map((name) => jobs.add(charge, name))),
     );
     await on.runtime.elapse(6000);
+    const { dueAt } = seen.flaky![0]!;
+    expect(dueAt).toBeInstanceOf(Date);
     const attempts = (i: number, count: number) =>
-      Array.from({ length: count }, (_, n) => ({ id: (ids as string[])[i], attempt: n + 1 }));
+      Array.from({ length: count }, (_, n) => ({ id: (ids as string[])[i], attempt: n + 1, dueAt }));
     expect(Object.values(seen)).toEqual([2, 1, 3, 3].map((count, i) => attempts(i, count)));
     expect(await balances(on)).toEqual({
       "flaky 7": 1,
@@ -58,7 +60,9 @@ describe.each(STORES)("on %s", (_, open) => {
       "hangs KHONSU_TIMEOUT": 1,
     });
     expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, true]);
-    expect([await storedJobs(on), failedJobs().length]).toEqual([[], 3]);
+    // `finish` has dealt with the declined card.
+    const kept = (await storedJobs(on)).map(({ args, state }) => `${args} ${state}`);
+    expect([kept.sort(), failedJobs().length]).toEqual([['"broken" failed', '"hangs" failed'], 3]);
   });
 
   test("of several apps, one runs an attempt", async () => {
@@ -83,7 +87,10 @@ test("once an attempt has begun, an action can be neither cancelled nor replaced
   const id = await perform(({ jobs }) => jobs.add(charge, "first", { key }));
   await on.runtime.elapse(500);
   expect(await perform(({ jobs }) => jobs.cancel(charge, key))).toBe(false);
-  expect(await perform(({ jobs }) => jobs.add(charge, "second", { key }))).toBe(id);
+  expect(await perform(({ jobs }) => jobs.add(charge, "first", { key }))).toBe(id);
+  await expect(perform(({ jobs }) => jobs.add(charge, "second", { key }))).rejects.toMatchObject({
+    cause: { code: "KHONSU_JOB_STARTED" },
+  });
   await on.runtime.elapse(5000);
   expect(await balances(on)).toEqual({ "first paid": 1 });
 });

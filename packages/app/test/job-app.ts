@@ -16,7 +16,7 @@ export interface JobBodies {
   readonly charge?: Omit<ActionOptions<typeof tables, typeof owner, unknown>, "args">;
   readonly notify?: () => unknown;
   readonly everyMs?: number;
-  readonly tick?: () => unknown;
+  readonly tick?: (context: Context) => unknown;
   readonly route?: string;
 }
 
@@ -43,7 +43,7 @@ export function jobApp(bodies: JobBodies = {}) {
       access: "internal",
       route,
       ...(everyMs !== undefined && { everyMs }),
-      run: (context) => add(context, "ticks", 1).then(bodies.tick),
+      run: (context) => add(context, "ticks", 1).then(() => bodies.tick?.(context)),
     }),
     perform: mutation({
       access: "public",

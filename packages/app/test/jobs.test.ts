@@ -78,7 +78,7 @@ describe.each(STORES)("on %s", (_, open) => {
     expect(new Set(cancelled).size).toBe(2);
   });
 
-  test("a job stays on its route, also when the app no longer names it", async () => {
+  test("a job runs on the route that it names, and so do the jobs that it adds", async () => {
     await using on = await open();
     const old = await startJobs(on, { route: "shop-{shop}/accounts" });
     const later = { afterMs: 3000, key: "k" };

@@ -1,5 +1,5 @@
 // Bugs in the execution of functions (docs/internals/spec/functions.md). The simulator must notice those of
-// `calls` and `jobs`, and the tests of `@khonsu/app` those of `functions`.
+// `calls` and of `jobs` that name no trial, and the tests of `@khonsu/app` the others.
 
 import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
 
@@ -185,6 +185,8 @@ export const functionsMutants: MutantSuite = {
   mutants: inTests,
 };
 
+const jobTests = (args: string) => vitestTrial(5, { root: "app", args });
+
 const ofJobs: readonly Mutant[] = [
   {
     name: "ap-38-step-unchecked",
@@ -197,8 +199,8 @@ const ofJobs: readonly Mutant[] = [
     name: "ap-41-begun-action-cancelled",
     description: "An action can be cancelled after an attempt has begun.",
     file: app("jobs/job-writer.ts"),
-    search: "(row) => row?.state === STATE.pending &&",
-    replace: "(row) => row !== undefined &&",
+    search: "found.filter(({ job }) => job.state === STATE.pending)",
+    replace: "found",
   },
   {
     name: "ap-44-new-leader-does-not-search",
@@ -206,6 +208,94 @@ const ofJobs: readonly Mutant[] = [
     file: "packages/cluster/src/node/led-keys.ts",
     search: "void inSlices(this.#runtime, this.#search(replica, followed));",
     replace: "",
+  },
+  {
+    name: "ap-37-add-not-awaited",
+    description: "A call commits without the job that it has not awaited.",
+    file: app("execution/body-run.ts"),
+    search: "if (adding !== undefined) await adding;",
+    replace: "",
+    trial: jobTests("job-faults"),
+  },
+  {
+    name: "ap-40-clock-not-followed",
+    description: "A recurring job stays where a wrong clock has put it.",
+    file: app("jobs/recurring.ts"),
+    search: "if (row === undefined || isAhead)",
+    replace: "if (row === undefined)",
+    trial: jobTests("recurring"),
+  },
+  {
+    name: "ap-49-former-locations-unread",
+    description: "A key is not looked for in its former locations.",
+    file: app("jobs/job-keys.ts"),
+    search: "of [...own, ...former]",
+    replace: "of own",
+    trial: jobTests("job-moves"),
+  },
+  {
+    name: "ap-49-former-version-unbound",
+    description: "A version keeps its own route after the jobs have moved.",
+    file: app("jobs/job-locations.ts"),
+    search: "route === undefined || route === origin.route ? origin",
+    replace: 'route !== "" ? origin',
+    trial: jobTests("job-moves"),
+  },
+  {
+    name: "ap-49-new-name-unknown",
+    description: "The former version does not look under a function's new name.",
+    file: app("jobs/job-keys.ts"),
+    search: "others.length === 0 ? names",
+    replace: "others.length >= 0 ? names",
+    trial: jobTests("job-moves"),
+  },
+  {
+    name: "ap-49-running-action-moved",
+    description: "An action moves while it runs.",
+    file: app("jobs/job-moves.ts"),
+    search: "this.#mayBeRunning(job) ? undefined : ",
+    replace: "",
+    trial: jobTests("job-moves"),
+  },
+  {
+    name: "ap-50-shops-share-keys",
+    description: "A key matches the jobs of all shops in its partition.",
+    file: app("jobs/job-keys.ts"),
+    search: " && location.tenant === destination.tenant",
+    replace: "",
+    trial: jobTests("job-moves"),
+  },
+  {
+    name: "ap-51-equal-jobs-share-id",
+    description: "Equal jobs of one parent are not numbered.",
+    file: app("jobs/job-id.ts"),
+    search: "this.#counts.set(what, number + 1);",
+    replace: "",
+    trial: jobTests("job-faults"),
+  },
+  {
+    name: "ap-52-claim-ignored",
+    description: "The jobs of a runner that has died run together again.",
+    file: app("jobs/job-claims.ts"),
+    search: "if (open.length > 0) {",
+    replace: "if (open.length < 0) {",
+    trial: jobTests("job-faults"),
+  },
+  {
+    name: "ap-53-queued-jobs-run",
+    description: "The queued jobs of a stuck function still run.",
+    file: app("jobs/stuck-jobs.ts"),
+    search: "this.#counts.get(name) === before",
+    replace: "true",
+    trial: jobTests("job-faults"),
+  },
+  {
+    name: "ap-54-new-table-unpaused",
+    description: "A new job table does not get the settings.",
+    file: app("jobs/job-settings.ts"),
+    search: "attempt: FORMAT, args: textOf(settings)",
+    replace: "attempt: FORMAT, args: null",
+    trial: jobTests("job-faults"),
   },
 ];
 

@@ -5,6 +5,7 @@ import {
   type ForwardedCall,
   Forwarder,
   type ForwardingOptions,
+  type JobSteps,
   type Position,
   refusal,
   ShardJobs,
@@ -59,6 +60,7 @@ export class AppHost {
   readonly #recent: RecentLines;
   /** Undefined until the app serves. */
   #jobs: ShardJobs | undefined = undefined;
+  #runsJobs = true;
   #isClosed = false;
 
   private constructor(
@@ -118,6 +120,11 @@ export class AppHost {
   /** Undefined until the app serves. */
   get version(): string | undefined {
     return this.#deployments.current?.version;
+  }
+
+  /** Undefined until the app serves. */
+  get jobSteps(): JobSteps | undefined {
+    return this.#deployments.current?.running.jobSteps;
   }
 
   /** Why the app will never serve. */
@@ -187,11 +194,18 @@ export class AppHost {
     });
   }
 
+  /**
+   * Starts no further job, and gives the running actions so long to end. It comes before `close`, since they
+   * need the app and the node to store their outcomes. Undefined if there is nothing to wait for.
+   */
+  endJobs(graceMs: number): Promise<void> | undefined {
+    this.#runsJobs = false;
+    return this.#jobs?.close(graceMs);
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#users?.close();
-    // The actions need the app to store their outcomes.
-    if (this.#jobs !== undefined) await this.#jobs.close();
     await this.#deployments.close();
   }
 
@@ -200,7 +214,10 @@ export class AppHost {
     const { jobSteps, queries } = this.#deployments.current!.running;
     queries.onRun = (name) => telemetry.metrics.functions.onSubscriptionRun(name);
     if (this.#jobs !== undefined) this.#jobs.deploy(jobSteps);
-    else if (!this.#isClosed) this.#jobs = new ShardJobs(jobSteps, followLedKeys);
+    else if (this.#runsJobs)
+      this.#jobs = new ShardJobs(jobSteps, followLedKeys, ({ name, result }) =>
+        telemetry.metrics.jobs.onRun(name, result),
+      );
   }
 
   #respond(call: ForwardedCall, position: Position | undefined): Promise<string> {

@@ -18,12 +18,22 @@ export class AppLog {
     switch (event.kind) {
       case "failed":
         this.#log.error(
-          { function: event.name, id: event.id, user: event.user, err: event.error },
+          {
+            function: event.name,
+            id: event.id,
+            user: event.user,
+            job: event.job?.id,
+            attempt: event.job?.attempt,
+            err: event.error,
+          },
           "a function has failed",
         );
         break;
       case "jobFailed":
-        this.#log.error({ function: event.name, job: event.id, err: event.error }, "a job has failed");
+        this.#log.error(
+          { function: event.name, job: event.id, attempt: event.attempt, err: event.error },
+          "a job has failed",
+        );
         break;
       case "hookFailed":
         this.#log.error({ function: event.name, err: event.error }, "a commit hook has failed");

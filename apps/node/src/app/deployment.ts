@@ -65,7 +65,7 @@ export class Deployment {
    * Declares the tables and runs the migrations, however long the cluster is unavailable.
    * @throws NodeError `KHONSU_APP_FAILED`; any error once it is given up
    */
-  async start({ app }: LoadedApp): Promise<RunningApp> {
+  async start({ app, version }: LoadedApp): Promise<RunningApp> {
     const { log, onEvent, settings, store, tracker: supervisor } = this.#options;
     const { signal } = this.#givenUp;
     const options = { limits: { timeoutMs: settings.timeoutMs }, onEvent };
@@ -76,7 +76,7 @@ export class Deployment {
       this.#migration = undefined;
       try {
         return await this.#asModule(() =>
-          deployApp(app, store, options, { signal, onMigration, supervisor }),
+          deployApp(app, store, options, { signal, onMigration, supervisor, version }),
         );
       } catch (cause) {
         signal.throwIfAborted();

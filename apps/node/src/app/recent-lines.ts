@@ -25,6 +25,7 @@ export interface AppLogView {
 /** The fields of an error in the node's log. */
 interface FailureFields extends Partial<Pick<AppLine, "function" | "user" | "id">> {
   readonly job?: string;
+  readonly attempt?: number;
   readonly at?: string;
   readonly err?: unknown;
 }
@@ -46,9 +47,10 @@ export class RecentLines {
   /** A logger that writes to `log`, and keeps its errors here. Each must have fields and a message. */
   keepingErrorsOf(log: Logger): Logger {
     const error = (fields: FailureFields, message: string): void => {
-      const { at, err, function: name, job, id = job, user } = fields;
+      const { at, attempt, err, function: name, job, id = job, user } = fields;
       const details = "err" in fields ? describe(err) : at;
-      const text = details === undefined ? message : `${message}: ${details}`;
+      const what = attempt === undefined ? message : `${message} (job ${job}, attempt ${attempt})`;
+      const text = details === undefined ? what : `${what}: ${details}`;
       add(this.#failures, { level: "failure", function: name, user, id, text });
       log.error(fields, message);
     };
@@ -61,12 +63,12 @@ export class RecentLines {
       const print = console[level];
       console[level] = (...values: unknown[]): void => {
         print(...values);
-        const { name, user } = currentCode() ?? {};
+        const { job, name, user } = currentCode() ?? {};
         add(this.#printed, {
           level,
           function: name || undefined,
           user,
-          id: undefined,
+          id: job?.id,
           text: format(...values),
         });
       };

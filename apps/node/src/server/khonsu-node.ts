@@ -7,6 +7,7 @@
 
 import { join } from "node:path";
 import type { AppStore } from "@khonsu/app";
+import type { FollowLedKeys } from "@khonsu/app/internal";
 import {
   ClusterMember,
   ClusterSession,
@@ -34,6 +35,7 @@ import {
   type TlsIdentity,
 } from "@khonsu/transport-connect/internal";
 import type { AppHost } from "../app/app-host.ts";
+import { JobHealth } from "../app/job-health.ts";
 import { flightAccess } from "../flight/flight-access.ts";
 import { authenticatorOf, clientAccess, requestBytesMax } from "../node/client-access.ts";
 import { Closers } from "../node/closers.ts";
@@ -106,6 +108,7 @@ export class KhonsuNode implements RunningNode {
   #member: ClusterMember | undefined;
   #comparison: ReplicaComparison | undefined;
   #app: AppHost | undefined;
+  #jobHealth: JobHealth | undefined;
   /** The last reason why a replica could not be opened, by group. */
   readonly #openFailures = new Map<number, unknown>();
   /** The files that are reloaded, by what stays in use while they cannot be. */
@@ -117,6 +120,8 @@ export class KhonsuNode implements RunningNode {
   /** The reason why this node can never become a member. */
   #joinFailure: Error | undefined;
   #stopping: Promise<void> | undefined;
+  /** A node that is stopping serves until its running actions have ended. */
+  #isServing = true;
 
   constructor(config: NodeConfig, { isProcess, onOwned, pages, peerProtocol }: KhonsuNodeOptions) {
     this.#config = config;
@@ -193,6 +198,7 @@ export class KhonsuNode implements RunningNode {
     peers.setPeers(this.#peerAddresses.atStart());
     this.#join(member);
     this.#app?.start();
+    this.#watchJobs();
     this.#telemetry.log.info({ address: this.address, version: VERSION }, "started");
   }
 
@@ -258,6 +264,7 @@ export class KhonsuNode implements RunningNode {
           problem === undefined ? [] : `it still uses the previous ${what}: ${problem}`,
         ),
         ...(this.#app?.warnings ?? []),
+        ...(this.#jobHealth?.warnings ?? []),
       ],
       problems: [
         ...(this.#app?.problems ?? []),
@@ -299,6 +306,10 @@ export class KhonsuNode implements RunningNode {
   async #shutDown(force: boolean): Promise<void> {
     const { log } = this.#telemetry;
     const halfMs = this.#config.timing.shutdownMs / 2;
+    this.#jobHealth?.close();
+    const actions = this.#app?.endJobs(force ? 0 : halfMs);
+    if (actions !== undefined && !force) await actions;
+    this.#isServing = false;
     // The batches in progress commit while this node still leads.
     if (this.#app !== undefined) await atMost(force ? 0 : halfMs, this.#app.close());
     if (!force && this.#member !== undefined) {
@@ -338,7 +349,7 @@ export class KhonsuNode implements RunningNode {
 
   /** @throws NodeError `KHONSU_NODE_STOPPED` */
   #running(): ClusterMember {
-    if (this.#member !== undefined && this.#stopping === undefined) return this.#member;
+    if (this.#member !== undefined && this.#isServing) return this.#member;
     throw new NodeError(
       "KHONSU_NODE_STOPPED",
       `Cannot use node ${this.node}: it is stopped, or has not started`,
@@ -375,8 +386,23 @@ export class KhonsuNode implements RunningNode {
       storeWith: (wrap) => this.#appStore(wrap),
       telemetry: this.#telemetry,
       forwarding,
-      followLedKeys: (isWanted, onKey) => new LedKeys(this.#member!.node, systemRuntime, isWanted, onKey),
+      followLedKeys: this.#followLedKeys,
       isProcess: this.#isProcess,
+    });
+  }
+
+  readonly #followLedKeys: FollowLedKeys = (isWanted, onKey) =>
+    new LedKeys(this.#member!.node, systemRuntime, isWanted, onKey);
+
+  #watchJobs(): void {
+    this.#jobHealth = new JobHealth({
+      follow: this.#followLedKeys,
+      read: (body) =>
+        this.transact(body, { isolation: "repeatable-read", readOnly: true, timeout: PAGE_READ_MS }),
+      app: () => this.#app?.jobSteps,
+      runtime: systemRuntime,
+      wallClock: Date.now,
+      onCounts: (counts) => this.#telemetry.metrics.jobs.setCounts(counts),
     });
   }
 

@@ -11,7 +11,11 @@ import type { App, Migration, TableTypes } from "../definition.ts";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
 import { prepareOutcomes } from "../execution/outcomes.ts";
-import { addRecurringJobs } from "../jobs/recurring.ts";
+import { DEFAULT_CALLER } from "../jobs/job-locations.ts";
+import { recordedRoutes, recordRoutes, refuseLostKeys } from "../jobs/job-moves.ts";
+import { readState } from "../jobs/job-settings.ts";
+import { isJobTarget, JobWriter, jobNamesOf } from "../jobs/job-writer.ts";
+import { addRecurringJobs, recurringOf } from "../jobs/recurring.ts";
 import { type RoutedApp, routeApp } from "../partition-routes.ts";
 import { hasPlaceholders } from "../route.ts";
 import { Declarations, describeTables, moreLenient, NO_LENIENCY } from "./declarations.ts";
@@ -27,6 +31,7 @@ export interface DeploymentControl {
 }
 
 interface Deployment extends DeploymentControl {
+  readonly app: App;
   readonly store: AppStore;
   readonly environment: Environment;
 }
@@ -52,20 +57,29 @@ export async function prepareStore(
   environment: Environment,
   control: DeploymentControl,
 ): Promise<RoutedApp> {
-  await migrate(given, { ...control, store, environment });
+  const hasJobs = Object.values(given.functions).some(isJobTarget);
+  if (hasJobs) await refuseLostKeys(given, store);
+  await migrate({ ...control, app: given, store, environment });
   // Calls change these tables all the time, so a migration's transaction must not read them.
-  return store.transact(async (tx) => {
+  const routed = await store.transact(async (tx) => {
     const app = await routeApp(tx, given);
     const mutations = Object.values(app.functions).filter(({ kind }) => kind === "mutation");
     for (const route of new Set(mutations.map(({ route }) => route)))
       if (!hasPlaceholders(route)) await prepareOutcomes(tx, route);
-    await addRecurringJobs(tx, app.functions, environment);
     return app;
   }, SERIALIZABLE);
+  if (!hasJobs) return routed;
+  await recordRoutes(routed, store, environment);
+  await store.transact(async (tx) => {
+    const recurring = recurringOf(routed, (await readState(tx)).settings);
+    await addRecurringJobs(tx, routed, recurring, environment);
+  }, SERIALIZABLE);
+  return routed;
 }
 
 /** AP-30: the migrations get the tables as declared, and looser ones only if they cannot run on those. */
-async function migrate({ migrations, tables }: App, deployment: Deployment): Promise<void> {
+async function migrate(deployment: Deployment): Promise<void> {
+  const { migrations, tables } = deployment.app;
   const pending = await transact(deployment, (tx) => pendingOf(tx, migrations));
   let declarations = new Declarations(tables, NO_LENIENCY, new Map());
   if (pending.length === 0) return transact(deployment, (tx) => declarations.declareEarly(tx));
@@ -134,7 +148,7 @@ async function commitAll(
       const { name } = migration;
       deployment.onMigration?.(name);
       await tx.table(MIGRATIONS, MigrationRow).insert({ name, ranAt: new Date(wallClock()) });
-      await runMigration(migration, tx, declarations);
+      await runMigration(migration, tx, declarations, await jobsOfMigration(tx, deployment));
       await internalsOf(tx).nextStep?.();
       names.push(name);
     }
@@ -149,6 +163,18 @@ async function commitAll(
     await commit(declare);
     for (const migration of pending.slice(0, count)) await commit((tx) => run(tx, [migration]));
   }
+}
+
+async function jobsOfMigration(
+  tx: TransactionContext,
+  { app: given, environment }: Deployment,
+): Promise<JobWriter> {
+  // An app without jobs reads nothing for them.
+  const { app, defaultRoute: route } = Object.values(given.functions).some(isJobTarget)
+    ? await recordedRoutes(tx, await routeApp(tx, given))
+    : { app: { ...given, defined: given.functions, partitions: new Map() }, defaultRoute: "" };
+  const scope = { app, names: jobNamesOf(app), environment, now: environment.wallClock, onAdded: undefined };
+  return new JobWriter(scope, tx, { kind: "call", name: DEFAULT_CALLER, route, args: undefined });
 }
 
 async function pendingOf(tx: TransactionContext, migrations: Migrations): Promise<Migrations> {

@@ -5,6 +5,7 @@
 import type { AlterOptions, MaybePromise, TableDescription, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { type Migration, type TableTypes, tablesIn } from "../definition.ts";
+import type { CallJobs } from "../execution/call.ts";
 import type { Declarations } from "./declarations.ts";
 
 type Alter = (tx: TransactionContext, name: string, options: AlterOptions) => MaybePromise<void>;
@@ -14,6 +15,7 @@ export async function runMigration(
   migration: Migration<TableTypes>,
   tx: TransactionContext,
   declarations: Declarations,
+  jobs: CallJobs,
 ): Promise<void> {
   const alterations: Alteration[] = [];
   const alter: Alter = (...args) => {
@@ -22,7 +24,8 @@ export async function runMigration(
     alterations.push(new Alteration(altering));
     return alterations.at(-1);
   };
-  await migration.run({ tables: tablesIn(tx, declarations.types), tx: withAlter(tx, alter) });
+  await migration.run({ tables: tablesIn(tx, declarations.types), tx: withAlter(tx, alter), jobs });
+  await jobs.finish();
   for (const alteration of alterations) await alteration.finish();
 }
 

@@ -42,6 +42,10 @@ export class BodyRun implements AppCode {
     return this.#call.user?.id;
   }
 
+  get job(): AppCode["job"] {
+    return this.#call.job;
+  }
+
   /** Call it after `isolate`. */
   start(): void {
     const { stuck, supervisor } = this.#environment;
@@ -69,6 +73,8 @@ export class BodyRun implements AppCode {
       const jobs = call.jobs?.(tx, call);
       const context = { tables: tablesIn(tx, call.tables), tx, user: call.user, jobs };
       const result = await call.definition.run(context, args);
+      const adding = jobs?.finish();
+      if (adding !== undefined) await adding;
       // An orphan fails this call, and not the commit that it shares with others (TB-22).
       const verifying = verifyReferences(tx);
       if (verifying instanceof Promise) await verifying;

@@ -23,11 +23,16 @@ export const SERIALIZABLE = { isolation: "serializable", onConflict: "fail" } as
  */
 export const BATCH_RETRIES = 10;
 
+export interface CallJobs extends Jobs {
+  /** Waits for the calls that the body did not await, and rejects if one has failed. Undefined if none is. */
+  finish(): Promise<void> | undefined;
+}
+
 export interface Call extends CallIdentity {
   readonly definition: AppFunction;
   readonly tables: TableTypes;
-  /** Makes the `jobs` of one run of the body. Undefined for a query. */
-  readonly jobs: ((tx: TransactionContext, call: Call) => Jobs) | undefined;
+  /** Makes the `jobs` of one run of the body. Undefined for a query and for a job. */
+  readonly jobs: ((tx: TransactionContext, call: Call) => CallJobs) | undefined;
   /** Whether it is a step of a job, which gives way to the calls of clients (AP-43). */
   readonly isJob: boolean;
   /** As JSON, for the placeholders in the route. */
@@ -44,7 +49,7 @@ export interface Call extends CallIdentity {
 
 /** AP-9: the reply to a call that has failed. Only an `AppError`, a timeout and a violation say why. */
 export function failureReply(
-  { name, onFailure, user }: Pick<Call, "name" | "onFailure"> & Partial<Pick<Call, "user">>,
+  { job, name, onFailure, user }: Pick<Call, "job" | "name" | "onFailure"> & Partial<Pick<Call, "user">>,
   thrown: unknown,
   environment: Environment,
 ): string {
@@ -56,7 +61,7 @@ export function failureReply(
     error = unsendable;
   }
   const id = Math.floor(environment.runtime.random() * 2 ** 48).toString(16);
-  environment.onEvent({ kind: "failed", name, id, error, user: user?.id });
+  environment.onEvent({ kind: "failed", name, id, error, user: user?.id, ...(job && { job }) });
   onFailure?.(error);
   const violated = violationOf(error);
   const what = violated === undefined ? "failed" : `violated the rule ${JSON.stringify(violated.rule)}`;

@@ -94,7 +94,7 @@ export class MutationQueue {
   #enqueue(call: Call, route: string): Promise<string> {
     const { limits, runtime, stuck } = this.#environment;
     const { id, name, definition, tables, user, takeArguments, outcome, position, onFailure } = call;
-    const { args, isJob, jobs } = call;
+    const { args, isJob, job, jobs } = call;
     this.#usedAt = runtime.now();
     const expiresAt = this.#usedAt - stuck.lostMs + limits.timeoutMs;
     return new Promise((resolve) => {
@@ -106,6 +106,7 @@ export class MutationQueue {
         tables,
         jobs,
         isJob,
+        job,
         args,
         user,
         takeArguments,

@@ -147,6 +147,12 @@ export class OutcomeRoutes {
   }
 }
 
+/** The route that each mutation has had last, in its stored form. */
+export async function lastRoutes(tx: TransactionContext): Promise<Map<string, string>> {
+  const { rows } = await tx.table(ROUTES, RoutesRow).page();
+  return new Map(rows.map(({ name, periods }) => [name, (JSON.parse(periods) as Period[]).at(-1)![1]]));
+}
+
 async function readFixed(tx: TransactionContext, table: string, name: string): Promise<Fixed | undefined> {
   const row = await tx.table(table, RoutesRow).get(name);
   return row && { until: row.until, periods: JSON.parse(row.periods) };

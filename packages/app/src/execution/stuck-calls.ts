@@ -11,6 +11,8 @@ export interface CallIdentity {
   readonly user: User | undefined;
   /** Equal for all attempts: the call's id, or the arguments of a subscription. */
   readonly id: string | undefined;
+  /** Defined if it runs the code of a job. */
+  readonly job?: { readonly id: string; readonly attempt: number } | undefined;
 }
 
 /** The data that a subscription was stuck on may be repaired, so it may run again after a growing pause. */
@@ -31,6 +33,8 @@ export class StuckError extends CallError {
 export class StuckCalls {
   /** How long they have kept the thread in all. That does not count against the calls that wait. */
   lostMs = 0;
+  /** Gets the function of each job that was certainly stuck (AP-53). */
+  onJob: ((name: string) => void) | undefined = undefined;
   readonly #runtime: Runtime;
   readonly #calls = new WeakSet<CallIdentity>();
   readonly #pauses = new Map<string, Pause>();
@@ -46,6 +50,7 @@ export class StuckCalls {
     this.lostMs += milliseconds;
     this.#calls.add(call);
     if (isCertain && call.id !== undefined) this.#pause(keyOf(call));
+    if (isCertain && call.job !== undefined) this.onJob?.(call.name);
     return new StuckError(call.name);
   }
 

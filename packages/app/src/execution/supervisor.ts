@@ -11,6 +11,8 @@ export interface AppCode {
   readonly name: string;
   /** The id of the user who has called it. */
   readonly user?: string | undefined;
+  /** Defined if it runs as a job. */
+  readonly job?: { readonly id: string; readonly attempt: number } | undefined;
   /**
    * The code has been ended after it has kept the thread for so long, and its promises will never settle.
    * @param isCertain false if other code that was running may have been the stuck one

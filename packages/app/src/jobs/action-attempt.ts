@@ -4,7 +4,6 @@ import { CallError, isAppError } from "../errors.ts";
 import { validArguments } from "../execution/admission.ts";
 import { failureReply, withinLimit } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
-import { StuckError } from "../execution/stuck-calls.ts";
 import { type AppCode, inOwnJob } from "../execution/supervisor.ts";
 import { errorReply, resultReply } from "../reply.ts";
 import type { Job } from "./job-table.ts";
@@ -20,20 +19,25 @@ export interface AttemptEnd {
   readonly isFinal: boolean;
 }
 
-/** Never rejects. An attempt that ignores its signal continues, but no longer counts. */
+/**
+ * Never rejects. An attempt that ignores its signal continues, but no longer counts.
+ *
+ * @param mayBegin is asked just before `run` would be called. If it is not, the result is undefined.
+ */
 export function attemptAction(
   definition: AppFunction,
-  { args: text, attempt, function: name, id }: Job,
+  { args: text, attempt, function: name, id, scheduledAt }: Job,
   closing: AbortSignal,
   environment: Environment,
-): Promise<AttemptEnd> {
+  mayBegin: () => boolean,
+): Promise<AttemptEnd | undefined> {
   const { runtime, stuck, supervisor } = environment;
   const { run, timeoutMs } = definition.action!;
-  const identity = { name, id, user: undefined, onFailure: undefined };
+  const identity = { name, id: undefined, job: { id, attempt }, user: undefined, onFailure: undefined };
   const controller = new AbortController();
   return new Promise((resolve) => {
     let isEnded = false;
-    const end = (endOf: () => AttemptEnd): void => {
+    const end = (endOf: () => AttemptEnd | undefined): void => {
       if (isEnded) return;
       isEnded = true;
       cancelTimer();
@@ -75,9 +79,13 @@ export function attemptAction(
       }
     };
     const execute = async (): Promise<void> => {
+      if (!mayBegin()) return end(() => undefined);
       try {
         const args = await validArguments(name, definition, text ?? undefined, environment);
-        const result = await run({ job: { id, attempt }, signal: controller.signal }, args);
+        const result = await run(
+          { job: { id, attempt, dueAt: new Date(scheduledAt!) }, signal: controller.signal },
+          args,
+        );
         end(() => success(result));
       } catch (error) {
         end(() => failure(error, isAppError(error)));
@@ -85,6 +93,7 @@ export function attemptAction(
     };
     const code: AppCode = {
       name,
+      job: identity.job,
       onStuck: (milliseconds, isCertain) => giveUp(stuck.add(identity, milliseconds, isCertain)),
     };
     let cancelTimer = runtime.schedule(timeoutMs, () =>
@@ -92,7 +101,6 @@ export function attemptAction(
     );
     if (closing.aborted) onClosing();
     else closing.addEventListener("abort", onClosing);
-    if (stuck.has(identity)) giveUp(new StuckError(name));
-    else asApp(() => void execute());
+    asApp(() => void execute());
   });
 }

@@ -12,12 +12,12 @@ export interface DueJobs {
   readonly nextAt: number;
 }
 
-/** @param limitOf how many rows of a function are wanted */
+/** @param limitOf how many rows of a function are wanted; undefined if its jobs do not run at present */
 export async function readDueJobs(
   tx: TransactionContext,
   route: string,
   now: number,
-  limitOf: (name: string) => number,
+  limitOf: (name: string) => number | undefined,
 ): Promise<DueJobs> {
   const table = jobTable(tx, route);
   const byFunction = new Map<string, { jobs: DueJob[]; hasMore: boolean }>();
@@ -32,6 +32,7 @@ export async function readDueJobs(
       continue;
     }
     const limit = limitOf(name);
+    if (limit === undefined) continue;
     const page = limit > 0 && (await table.by("byDue").page({ prefix: [name], limit, columns: DUE_COLUMNS }));
     const rows = page ? page.rows : [];
     const jobs = rows.filter(({ dueAt }) => +dueAt <= now);

@@ -4,24 +4,47 @@
  * so any number of runners may serve a route.
  */
 import { isKhonsuError } from "@khonsu/core";
+import { EarliestTimer, pauseUnlessAborted } from "@khonsu/core/internal";
 import { CallError } from "../errors.ts";
 import { SERIALIZABLE } from "../execution/call.ts";
 import { CLOSING_MS } from "./action-attempt.ts";
 import { type DueJobs, readDueJobs } from "./due-jobs.ts";
+import { CLAIM_JOBS_MAX, JobClaims } from "./job-claims.ts";
+import { newJobId } from "./job-id.ts";
+import { beginsWithBody, type JobControl, JobRun } from "./job-run.ts";
+import {
+  isMoving,
+  type JobSettings,
+  NO_SETTINGS,
+  openJobTable,
+  pauseOf,
+  readMarker,
+} from "./job-settings.ts";
 import { JobSlots } from "./job-slots.ts";
-import type { JobControl, JobSteps } from "./job-steps.ts";
-import type { DueJob } from "./job-table.ts";
-import { addRecurringJobs, missingRecurringJobs } from "./recurring.ts";
+import type { JobSteps } from "./job-steps.ts";
+import { type DueJob, READING } from "./job-table.ts";
+import { addRecurringJobs, brokenRecurringJobs, recurringOf } from "./recurring.ts";
 
 export interface JobRunnerOptions {
   /** Whether the jobs of this route are still this runner's. Default: all are. */
   readonly isOwn?: (route: string) => boolean;
   /** Whether the runner is told of each commit that changes a job table. Otherwise it notes its own jobs. */
   readonly isTold?: boolean;
-  /** Default: the app's wall clock. */
-  readonly now?: () => number;
-  /** If given, the runner reports a failure of the store in place of trying again. */
-  readonly onFailure?: (error: unknown) => void;
+  readonly onEnd?: JobControl["onEnd"];
+  /** Given for `runJobs`, whose runner claims no jobs and moves none. */
+  readonly manual?: {
+    /** The clock stands still at this time. */
+    readonly time: number;
+    /** The ids of due jobs that are not to run. */
+    readonly skipped: ReadonlySet<string>;
+    readonly onAdded: NonNullable<JobControl["onAdded"]>;
+    /** Gets a failure of the store, which is not tried again. */
+    readonly onFailure: (error: unknown) => void;
+  };
+}
+
+interface ReadTable extends DueJobs {
+  readonly settings: JobSettings;
 }
 
 /** The tables that are read at a time. */
@@ -32,12 +55,15 @@ const CHANGE_MS = 10;
 const RETRY_MS = 1000;
 /** A table with jobs is read at least this often, because the wall clock may jump. */
 const WAIT_MAX_MS = 60_000;
+/** A job that runs singly and waits for longer than this is not ending the process, so the next may start. */
+const SINGLE_MS = 1000;
 
 export class JobRunner {
   /** The version of the app that runs the jobs from now on. Those that are running end on their own. */
   steps: JobSteps;
   readonly #options: JobRunnerOptions;
-  readonly #control: Pick<JobControl, "now" | "onAdded">;
+  readonly #control: Pick<JobControl, "runner" | "now" | "onAdded" | "onEnd">;
+  readonly #claims: JobClaims;
   readonly #mutations: JobSlots;
   readonly #actions: JobSlots;
   /** When each route has to be read, by the runtime's clock. */
@@ -50,25 +76,36 @@ export class JobRunner {
   /** By the id and the route of each job that is running. They are aborted when the runner closes. */
   readonly #running = new Map<string, AbortController>();
   readonly #listeners = new Set<() => void>();
-  #timer: { readonly at: number; readonly cancel: () => void } | undefined = undefined;
+  /** The routes with a job that has to run singly (AP-52), while another one does. They take turns too. */
+  readonly #waitingSingly = new Set<string>();
+  #single: DueJob | undefined = undefined;
+  readonly #timer: EarliestTimer;
   #cancelContinue: (() => void) | undefined = undefined;
   #isClosed = false;
 
   constructor(steps: JobSteps, options: JobRunnerOptions = {}) {
-    const { limits, wallClock } = steps.environment;
+    const { limits, runtime, wallClock } = steps.environment;
+    const { isTold, manual, onEnd } = options;
     this.steps = steps;
     this.#options = options;
     this.#mutations = new JobSlots(limits.jobsMax);
     this.#actions = new JobSlots(limits.actionsMax);
-    this.#control = { now: options.now ?? wallClock, onAdded: options.isTold ? undefined : this.expect };
+    this.#timer = new EarliestTimer(runtime, (now) => this.#onTimer(now));
+    const onAdded: JobControl["onAdded"] = (job, parent) => {
+      manual?.onAdded(job, parent);
+      this.expect(job.route, +job.dueAt);
+    };
+    const [runner, now] = [newJobId(steps.environment), manual ? () => manual.time : wallClock];
+    this.#control = { runner, now, onAdded: isTold ? undefined : onAdded, onEnd };
+    this.#claims = new JobClaims(runner, now);
   }
 
   /** A job of this route is due at this time, in milliseconds since 1970. */
-  readonly expect = (route: string, dueAt: number): void => {
+  expect(route: string, dueAt: number): void {
     const waitMs = dueAt - this.#control.now();
     if (waitMs > 0) this.#wakeAfter(route, Math.min(waitMs, WAIT_MAX_MS));
     else this.read(route);
-  };
+  }
 
   /** The job table of this route has changed. */
   onChange(route: string): void {
@@ -82,24 +119,36 @@ export class JobRunner {
 
   /** Resolves once no job runs or is known to be due. */
   whenIdle(): Promise<void> {
-    return this.#until(
-      () => this.#running.size + this.#stale.size + this.#reading.size + this.#waiting.size === 0,
-    );
+    const sets = [this.#running, this.#stale, this.#reading, this.#waiting, this.#waitingSingly];
+    return this.#until(() => sets.every(({ size }) => size === 0));
   }
 
-  /** Starts no further job, and aborts the actions. If there are any, it returns a promise of their end. */
-  close(): Promise<void> | undefined {
+  /**
+   * Starts no further job. The running ones get `graceMs`, and the actions are then aborted.
+   * If it has to wait for any, it returns a promise of their end.
+   */
+  close(graceMs = 0): Promise<void> | undefined {
     this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#timer.clear();
     this.#cancelContinue?.();
-    for (const controller of this.#running.values()) controller.abort();
-    if (this.#actions.isIdle) return undefined;
-    // Each action ends within this time, and then needs a commit.
+    // The next runner would take the claimed jobs to be interrupted, and count an attempt for a single run.
+    let dropping = this.#claims.dropAll(this.steps)?.then(() => {
+      dropping = undefined;
+      this.#continueSoon();
+    });
+    const isIdle = () => this.#actions.isIdle && this.#single === undefined && dropping === undefined;
+    const abort = (): Promise<void> | undefined => {
+      for (const controller of this.#running.values()) controller.abort();
+      // Each action ends within this time, and then needs a commit.
+      return isIdle() ? undefined : this.#within(2 * CLOSING_MS, isIdle);
+    };
+    return graceMs === 0 || isIdle() ? abort() : this.#within(graceMs, isIdle).then(abort);
+  }
+
+  #within(milliseconds: number, holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.steps.environment.runtime.schedule(2 * CLOSING_MS, resolve);
-      void this.#until(() => this.#actions.isIdle)
-        .then(resolve)
-        .then(cancel);
+      const cancel = this.steps.environment.runtime.schedule(milliseconds, resolve);
+      void this.#until(holds).then(resolve).then(cancel);
     });
   }
 
@@ -117,18 +166,11 @@ export class JobRunner {
     const at = this.steps.environment.runtime.now() + milliseconds;
     if (at >= (this.#wakeAt.get(route) ?? Number.POSITIVE_INFINITY)) return;
     this.#wakeAt.set(route, at);
-    this.#setTimer(at);
+    if (!this.#isClosed) this.#timer.setFor(at);
   }
 
-  #setTimer(at: number): void {
-    if (this.#isClosed || at >= (this.#timer?.at ?? Number.POSITIVE_INFINITY)) return;
-    const { runtime } = this.steps.environment;
-    this.#timer?.cancel();
-    this.#timer = { at, cancel: runtime.schedule(Math.max(1, Math.ceil(at - runtime.now())), this.#onTimer) };
-  }
-
-  readonly #onTimer = (): void => {
-    const now = this.steps.environment.runtime.now();
+  /** Returns when the timer is due next. */
+  #onTimer(now: number): number {
     let next = Number.POSITIVE_INFINITY;
     for (const [route, at] of this.#wakeAt) {
       if (at > now) next = Math.min(next, at);
@@ -137,9 +179,8 @@ export class JobRunner {
         this.read(route);
       }
     }
-    this.#timer = undefined;
-    this.#setTimer(next);
-  };
+    return next;
+  }
 
   /** The jobs of one batch end in the same turn, and cause one read. */
   #continueSoon(): void {
@@ -151,14 +192,15 @@ export class JobRunner {
     this.#cancelContinue = undefined;
     for (const [name, [first]] of this.#waiting)
       if (this.#slotsOf(name).roomFor(name) > 0 && !this.#reading.has(first!)) this.#stale.add(first!);
+    const [next] = this.#waitingSingly;
+    if (this.#single === undefined && next !== undefined && this.#waitingSingly.delete(next))
+      this.#stale.add(next);
     for (const route of this.#stale) {
       if (this.#reading.size >= READS_MAX) break;
       if (!this.#reading.has(route)) void this.#visit(route);
     }
     // An idle runner must not keep its process alive.
-    if (this.#wakeAt.size > 0) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    if (this.#wakeAt.size === 0) this.#timer.clear();
   };
 
   async #visit(route: string): Promise<void> {
@@ -168,59 +210,104 @@ export class JobRunner {
     const due = await this.#readTable(route);
     this.#reading.delete(route);
     for (const name of this.#waiting.keys()) if (!due?.byFunction.has(name)) this.#stopWaiting(name, route);
-    if (due !== undefined && !this.#isClosed) this.#startAll(route, due);
+    if (due === undefined) this.#claims.forget(route);
+    else if (!this.#isClosed) this.#startAll(route, due);
     this.#continueSoon();
   }
 
   /** Undefined if the table is another runner's, or cannot be read. */
-  async #readTable(route: string): Promise<DueJobs | undefined> {
+  async #readTable(route: string): Promise<ReadTable | undefined> {
     const { app, environment, store } = this.steps;
-    const limitOf = (name: string): number => {
-      const slots = this.#slotsOf(name);
-      const [first = route] = this.#waiting.get(name) ?? [];
-      // The rows of the jobs that are running are still due.
-      return first === route && slots.roomFor(name) > 0 ? slots.roomFor(name) + slots.countOf(name) + 1 : 0;
-    };
+    const { isOwn, manual } = this.#options;
     const timeout = environment.limits.timeoutMs;
-    const options = { isolation: "repeatable-read", readOnly: true, timeout } as const;
     try {
-      if (this.#options.isOwn?.(route) === false) return undefined;
-      const { due, missing } = await store.transact(
-        async (tx) => ({
-          due: await readDueJobs(tx, route, this.#control.now(), limitOf),
-          missing: await missingRecurringJobs(tx, app, route),
-        }),
-        options,
+      if (isOwn?.(route) === false) return undefined;
+      const { broken, isOutdated, ...table } = await store.transact(
+        async (tx) => {
+          const now = this.#control.now();
+          const { isCurrent = true, settings = NO_SETTINGS } = (await readMarker(tx, route)) ?? {};
+          const due = await readDueJobs(tx, route, now, (name) => this.#limitOf(route, name, settings));
+          const recurring = recurringOf(app, settings).filter((each) => each.route === route);
+          const broken = await brokenRecurringJobs(tx, recurring, manual ? undefined : now);
+          return { ...due, settings, broken, isOutdated: !isCurrent };
+        },
+        { ...READING, timeout },
       );
-      if (missing !== undefined) {
-        await store.transact((tx) => addRecurringJobs(tx, missing, environment), {
-          ...SERIALIZABLE,
-          timeout,
-        });
-        this.read(route);
-      }
-      return due;
+      if (isMoving(table.settings) && !manual) void this.steps.continueMove();
+      if (!isOutdated && broken.length === 0) return table;
+      await store.transact(
+        async (tx) => {
+          await openJobTable(tx, route);
+          await addRecurringJobs(tx, app, broken, environment);
+        },
+        { ...SERIALIZABLE, timeout },
+      );
+      this.read(route);
     } catch (error) {
-      if (this.#options.onFailure !== undefined) this.#options.onFailure(error);
+      if (manual !== undefined) manual.onFailure(error);
       else if (isKhonsuError(error, "KHONSU_STORE_CLOSED")) void this.close();
       else if (!this.#isClosed) environment.onEvent({ kind: "storeFailed", error });
       this.#wakeAfter(route, RETRY_MS);
-      return undefined;
     }
+    return undefined;
   }
 
-  #startAll(route: string, { byFunction, nextAt }: DueJobs): void {
+  /** How many due jobs of a function are to be read. Undefined if none of them may start. */
+  #limitOf(route: string, name: string, settings: JobSettings): number | undefined {
+    const isHeld = this.steps.stuck.isHeld(name);
+    if (isHeld || pauseOf(settings, name, this.steps.version) !== undefined) {
+      this.#wakeAfter(route, isHeld ? RETRY_MS : WAIT_MAX_MS);
+      return undefined;
+    }
+    const slots = this.#slotsOf(name);
+    const room = slots.roomFor(name);
+    const waiting = this.#waiting.get(name);
+    const [first = route] = waiting ?? [];
+    if (first !== route || room === 0) return 0;
+    // The rows of the jobs that are running are still due.
+    const limit = room + slots.countOf(name) + 1 + (this.#options.manual?.skipped.size ?? 0);
+    const claimsAhead =
+      waiting !== undefined && slots === this.#mutations && this.#claims.unusedOf(route, name) < room;
+    return claimsAhead ? Math.max(limit, CLAIM_JOBS_MAX) : limit;
+  }
+
+  #startAll(route: string, { byFunction, nextAt, settings }: ReadTable): void {
+    const { manual } = this.#options;
     for (const [name, { hasMore, jobs }] of byFunction) {
-      const slots = this.#slotsOf(name);
-      const fresh = jobs.filter(({ id }) => !this.#running.has(`${id} ${route}`));
-      const room = slots.roomFor(name);
-      for (const job of fresh.slice(0, room)) void this.#run(route, job, slots.take(name));
+      const [slots, definition] = [this.#slotsOf(name), this.steps.functionOf(name)];
+      const isSingle = (job: DueJob) => job.runner !== null && beginsWithBody(definition, job);
+      const isClaimed = (job: DueJob) => !manual && job.runner === null && beginsWithBody(definition, job);
+      const fresh = jobs.filter(({ id }) => !this.#running.has(`${id} ${route}`) && !manual?.skipped.has(id));
+      const single = this.#single === undefined ? fresh.find(isSingle) : undefined;
+      const ready = fresh.filter((job) => job === single || !isSingle(job));
+      const starting = ready.slice(0, slots.roomFor(name));
+      const claimed = this.#claims.cover(this.steps, route, starting.filter(isClaimed), () =>
+        jobs.filter(isClaimed),
+      );
+      for (const job of starting) {
+        const frees = [slots.take(name), ...(job === single ? [this.#beginSingle(job)] : [])];
+        void this.#run(route, job, settings, isClaimed(job) ? claimed : undefined, frees);
+      }
       // The route has had its turn.
       if (jobs.length > 0) this.#stopWaiting(name, route);
-      if (hasMore || fresh.length > room)
+      if (ready.length < fresh.length) this.#waitingSingly.add(route);
+      if (ready.length > starting.length || (hasMore && ready.length === fresh.length))
         this.#waiting.set(name, (this.#waiting.get(name) ?? new Set<string>()).add(route));
     }
+    this.#claims.dropUnless(this.steps, route, (name) => byFunction.has(name));
     if (nextAt < Number.POSITIVE_INFINITY) this.expect(route, nextAt);
+  }
+
+  /** The returned function lets the next one start. */
+  #beginSingle(job: DueJob): () => void {
+    const end = (): void => {
+      cancel();
+      if (this.#single === job) this.#single = undefined;
+      this.#continueSoon();
+    };
+    const cancel = this.steps.environment.runtime.schedule(SINGLE_MS, end);
+    this.#single = job;
+    return end;
   }
 
   #stopWaiting(name: string, route: string): void {
@@ -228,29 +315,33 @@ export class JobRunner {
     if (routes?.delete(route) && routes.size === 0) this.#waiting.delete(name);
   }
 
-  async #run(route: string, job: DueJob, freeSlot: () => void): Promise<void> {
+  /** @param claimed resolves with whether the job may run. Undefined if it needs no claim. */
+  async #run(
+    route: string,
+    job: DueJob,
+    settings: JobSettings,
+    claimed: Promise<boolean> | undefined,
+    frees: readonly (() => void)[],
+  ): Promise<void> {
     const key = `${job.id} ${route}`;
     const closing = new AbortController();
-    const pause = () => this.#pause(closing.signal);
+    const { signal } = closing;
+    const pause = () => this.#pause(signal);
     this.#running.set(key, closing);
-    await this.steps.run(route, job, { ...this.#control, signal: closing.signal, pause });
+    if (claimed !== undefined && !(await claimed)) await pause();
+    else if (!this.#isClosed)
+      await new JobRun(this.steps, route, job, { ...this.#control, settings, signal, pause }).run();
     this.#running.delete(key);
-    freeSlot();
+    for (const free of frees) free();
     this.read(route);
   }
 
-  #pause(signal: AbortSignal): Promise<boolean> {
-    this.#options.onFailure?.(new CallError("KHONSU_UNAVAILABLE", "A step of a job could not be committed"));
-    return new Promise((resolve) => {
-      const end = (): void => {
-        cancel();
-        signal.removeEventListener("abort", end);
-        resolve(!signal.aborted);
-      };
-      const cancel = this.steps.environment.runtime.schedule(RETRY_MS, end);
-      if (signal.aborted) end();
-      else signal.addEventListener("abort", end);
-    });
+  async #pause(signal: AbortSignal): Promise<boolean> {
+    this.#options.manual?.onFailure(
+      new CallError("KHONSU_UNAVAILABLE", "A step of a job could not be committed"),
+    );
+    await pauseUnlessAborted(this.steps.environment.runtime, RETRY_MS, signal);
+    return !signal.aborted;
   }
 
   #slotsOf(name: string): JobSlots {

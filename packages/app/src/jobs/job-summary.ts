@@ -1,6 +1,6 @@
-/** Counts the jobs of a route by function, for the status page. */
+/** Counts the jobs of a route by function, for the status and its page. */
 import type { TransactionContext } from "@khonsu/core";
-import { FIRST_FUNCTION, failedSlot, jobTable, STATE } from "./job-table.ts";
+import { FIRST_FUNCTION, failedPrefix, jobTable, STATE } from "./job-table.ts";
 
 export interface JobSummary {
   readonly function: string;
@@ -11,6 +11,8 @@ export interface JobSummary {
   readonly nextAt: number | null;
   /** The last error of that job. */
   readonly error: string | null;
+  /** Whether that job recurs. */
+  readonly recurs: boolean;
   readonly failed: number;
   /** The primary key from which the failed jobs follow. */
   readonly failedFrom: string;
@@ -29,14 +31,15 @@ export async function summarizeJobs(
     const [first] = (await index.page({ from: [from], limit: 1, columns })).rows;
     if (first === undefined) return summaries;
     const name = first.function;
-    const failedFrom = failedSlot({ function: name, id: "" });
+    const failedFrom = failedPrefix(name);
     const failed = await table.count({ from: [failedFrom], to: [`${failedFrom}~`] });
     const waiting = (await index.count({ prefix: [name] })) - failed;
     // The due time of a failed job is that of its removal.
     const due = Math.min(waiting, await index.count({ from: [name], to: [name, new Date(now + 1)] }));
     const next = first.state === STATE.failed ? undefined : first;
     const [nextAt, error] = [next?.dueAt.getTime() ?? null, next?.error ?? null];
-    summaries.push({ function: name, waiting, due, nextAt, error, failed, failedFrom });
+    const recurs = first.state === STATE.recurring;
+    summaries.push({ function: name, waiting, due, nextAt, error, recurs, failed, failedFrom });
     from = `${name} `;
   }
 }

@@ -3,21 +3,16 @@
  * replicated, migrated and backed up with the writes of their calls. This file has the format of that table
  * (docs/internals/spec/jobs.md).
  */
-import {
-  date,
-  type MaybePromise,
-  optional,
-  type RowOf,
-  rowType,
-  type TransactionContext,
-} from "@khonsu/core";
+import { date, optional, type PageOptions, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { internalsOf, PARTITION_PREFIX, type TableSummary } from "@khonsu/core/tables";
-import { idPrefixAt } from "../call-id.ts";
-import type { Environment } from "../execution/environment.ts";
+import type { AppStore } from "../execution/call.ts";
 import { routeOfTable, tableOfRoute } from "../route.ts";
 
-const JobRow = rowType(
+/** Format 2 only adds optional columns and rows, so nodes that know only format 1 keep using the table. */
+export const FORMAT = 2;
+
+export const JobRow = rowType(
   {
     slot: new Utf8(),
     function: new Utf8(),
@@ -30,13 +25,17 @@ const JobRow = rowType(
     outcome: optional(new Utf8()),
     postponedAt: optional(date()),
     everyMs: optional(new Float64()),
+    cron: optional(new Utf8()),
+    scheduledAt: optional(date()),
+    origin: optional(new Utf8()),
+    runner: optional(new Utf8()),
   },
   { key: "slot", indexes: { byDue: { on: ["function", "dueAt"] } } },
 );
 
 export type Job = RowOf<typeof JobRow>;
 
-export const DUE_COLUMNS = ["slot", "function", "id", "state", "dueAt", "attempt"] as const;
+export const DUE_COLUMNS = ["slot", "function", "id", "state", "dueAt", "attempt", "runner"] as const;
 /** What a runner has seen of a job. Each step of the job changes one of these columns. */
 export type DueJob = Pick<Job, (typeof DUE_COLUMNS)[number]>;
 
@@ -52,7 +51,10 @@ export const STATE = {
   failed: "failed",
 } as const;
 
-/** The number is that of the format. */
+/** The `runner` of a job that has to run singly, while it does not run (AP-52). */
+export const NO_RUNNER = "";
+
+/** The number is that of the oldest format whose readers can use the table. */
 const NAME = "khonsu.jobs.v1";
 
 /** This function and its inverse below are all that knows where a route keeps its jobs. */
@@ -75,6 +77,36 @@ export async function listJobTables(tx: TransactionContext, prefix = ""): Promis
   return tables.filter(({ key }) => routeOfJobTable(key) !== undefined);
 }
 
+export type JobStore = Pick<AppStore, "transact">;
+
+/** For the reads of job tables that decide no commit. They conflict with nothing. */
+export const READING = { isolation: "repeatable-read", readOnly: true } as const;
+
+export async function routesWithJobs(store: JobStore, timeout?: number): Promise<string[]> {
+  const keys = await store.transact(
+    async (tx) => {
+      const found = internalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
+      return found ?? (await listJobTables(tx)).map(({ key }) => key);
+    },
+    { ...READING, timeout },
+  );
+  return keys.flatMap((key) => routeOfJobTable(key) ?? []);
+}
+
+/** The jobs of a route, or of one function there. Each page is read at its own time. */
+export async function* pagesOfJobs(store: JobStore, route: string, name?: string): AsyncGenerator<Job[]> {
+  // The separators in slots sort before "A", and so do the digits that may continue a name.
+  const to = name === undefined ? undefined : [`${name}A`];
+  for (let from: string | undefined = name ?? ""; from !== undefined; ) {
+    const range: PageOptions = { from: [from], ...(to && { to }), limit: PAGE_ROWS };
+    const { rows } = await store.transact((tx) => jobTable(tx, route).page(range), READING);
+    yield rows.filter((row) => (name === undefined ? row.function !== "" : row.function === name));
+    from = rows.length < PAGE_ROWS ? undefined : `${rows.at(-1)!.slot}\0`;
+  }
+}
+
+const PAGE_ROWS = 200;
+
 export function jobTable(tx: TransactionContext, route: string) {
   return tx.table(jobTableOf(route), JobRow);
 }
@@ -82,9 +114,31 @@ export function jobTable(tx: TransactionContext, route: string) {
 export type JobTable = ReturnType<typeof jobTable>;
 
 /** The name of a function has none of these separators, so slots of different kinds never collide. */
-export const keyedSlot = (name: string, key: string): string => `${name}:${key}`;
 export const recurringSlot = (name: string): string => `${name}*`;
-export const failedSlot = ({ function: name, id }: Pick<Job, "function" | "id">): string => `${name}!${id}`;
+export const claimSlot = (name: string): string => `${name}?`;
+export const failedPrefix = (name: string): string => `${name}!`;
+
+/** @param tenant the values of the partition columns, as a JSON array (AP-50) */
+export const keyedSlot = (name: string, key: string, tenant?: string): string =>
+  tenant === undefined ? `${name}:${key}` : `${name}@${tenant}:${key}`;
+
+/** It ends like the former slot, so that the job gets its key back if it is retried. */
+export const failedSlot = ({ function: name, id, slot }: Job): string =>
+  failedPrefix(name) + id + slot.slice(name.length);
+
+/** The slot that a job has while it has not failed. Format 1 forgets the key of a failed job. */
+export function liveSlotOf({ everyMs, function: name, id, slot, state }: Job): string {
+  if (state !== STATE.failed) return slot;
+  const rest = slot.slice(failedPrefix(name).length + id.length);
+  return rest !== "" ? name + rest : everyMs === null ? keyedSlot(name, id) : recurringSlot(name);
+}
+
+const KEYED = /^(?:@\[(?:"(?:[^"\\]|\\.)*",?)*\])?:(.*)$/s;
+
+/** Undefined for a recurring job. */
+export function keyOf(job: Job): string | undefined {
+  return KEYED.exec(liveSlotOf(job).slice(job.function.length))?.[1];
+}
 
 /**
  * This row shows that the table is declared. A read of the table as a whole would conflict with every other
@@ -93,28 +147,11 @@ export const failedSlot = ({ function: name, id }: Pick<Job, "function" | "id">)
 export const MARKER_SLOT = "declared";
 export const FIRST_FUNCTION = "A";
 
-const MARKER = { slot: MARKER_SLOT, function: "", id: "", state: "", dueAt: new Date(0), attempt: 0 };
-
-/**
- * In a batch this evicts the call, and throws at once. A rejection would go unhandled if the next `add` in
- * the same `Promise.all` then threw.
- */
-export function createJobTable(tx: TransactionContext, route: string): MaybePromise<void> {
-  const defined = tx.defineTable(jobTableOf(route), JobRow);
-  const mark = () => jobTable(tx, route).upsert(MARKER);
-  return defined instanceof Promise ? defined.then(mark) : mark();
-}
-
-/** It is an idempotency key for other services, so it has 96 random bits after the time. */
-export function newJobId({ runtime, wallClock }: Environment): string {
-  const part = () =>
-    Math.floor(runtime.random() * 2 ** 48)
-      .toString(36)
-      .padStart(10, "0");
-  return `${idPrefixAt(wallClock())}-${part()}${part()}`;
-}
+/** The columns of a row that is no job. */
+export const NO_JOB = { function: "", id: "", state: "", dueAt: new Date(0), attempt: 0 } as const;
 
 /** AP-38: whether no other transaction has taken a step of the job since the runner saw it. */
-export function isUnchanged(row: Job | undefined, { attempt, dueAt, id, state }: DueJob): row is Job {
+export function isUnchanged(row: Job | undefined, { attempt, dueAt, id, runner, state }: DueJob): row is Job {
+  if (row?.runner !== runner) return false;
   return row?.id === id && row.state === state && row.attempt === attempt && +row.dueAt === +dueAt;
 }

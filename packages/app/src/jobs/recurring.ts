@@ -1,54 +1,102 @@
-/** AP-40: a mutation with `everyMs` has one row, on its route, whose due time moves on with each run. */
+/** AP-40: a recurring mutation has one row, on its route, whose due time moves on with each run. */
 import type { TransactionContext } from "@khonsu/core";
-import type { App } from "../definition.ts";
 import type { Environment } from "../execution/environment.ts";
-import { createJobTable, jobTable, MARKER_SLOT, newJobId, recurringSlot, STATE } from "./job-table.ts";
+import type { RoutedApp } from "../partition-routes.ts";
+import { type Schedule, scheduleOf } from "../schedule.ts";
+import { newJobId } from "./job-id.ts";
+import { JobLocations } from "./job-locations.ts";
+import { type JobSettings, openJobTable } from "./job-settings.ts";
+import { type Job, jobTable, recurringSlot, STATE } from "./job-table.ts";
 
-/** A row that is less far ahead is left alone, or a node with a slow clock would repeat its last run. */
-const CLOCK_ERROR_MS = 24 * 3_600_000;
+/** By how much clocks may differ. A node whose clock is slower by more may repeat the last run. */
+const CLOCK_ERROR_MS = 60_000;
 
-/** The first multiple of the period after the time. Runs thus never drift, and missed ones collapse. */
-export function nextRun(everyMs: number, time: number): Date {
-  return new Date((Math.floor(time / everyMs) + 1) * everyMs);
+export interface Recurring {
+  readonly name: string;
+  /** Filled in. It is the same for all versions of the app (AP-49). */
+  readonly route: string;
+  readonly schedule: Schedule;
+}
+
+export function recurringOf({ defined, partitions }: RoutedApp, settings: JobSettings): Recurring[] {
+  return Object.entries(defined).flatMap(([name, definition], i, entries) => {
+    const schedule = scheduleOf(definition);
+    // A function that is being renamed runs only under its last name.
+    if (schedule === undefined || entries.findLastIndex(([, each]) => each === definition) !== i) return [];
+    const origin = { route: definition.route, args: {}, caller: name };
+    return { name, route: new JobLocations(settings, partitions).homeOf(origin).route, schedule };
+  });
+}
+
+/** The time for which a row runs next. A node of format 1 moves it on without clearing `scheduledAt`. */
+export function periodOf({ dueAt, scheduledAt }: Job, schedule: Schedule): Date {
+  return scheduledAt === null || schedule.next(+dueAt - 1) === +dueAt ? dueAt : scheduledAt;
+}
+
+/** The columns of a row that waits for its first run after this time. */
+export function waitingAfter(time: number, { cron, everyMs, next }: Schedule) {
+  return { dueAt: new Date(next(time)), everyMs, cron, attempt: 0, scheduledAt: null, postponedAt: null };
 }
 
 /**
- * The recurring mutations of this route that have no row. A restore can replace the job table by one from
- * before their deployment.
+ * Those that have no row, as after a restore, or whose row a wrong clock has set far ahead.
+ *
+ * @param now undefined if the clock is not to be compared
  */
-export async function missingRecurringJobs(
+export async function brokenRecurringJobs(
   tx: TransactionContext,
-  { functions }: App,
-  route: string,
-): Promise<App["functions"] | undefined> {
-  const missing = [];
-  for (const [name, definition] of Object.entries(functions)) {
-    if (definition.everyMs === undefined || definition.route !== route) continue;
-    const row = await jobTable(tx, route).get(recurringSlot(name), { columns: ["id"] });
-    if (row === undefined) missing.push([name, definition] as const);
+  recurring: readonly Recurring[],
+  now: number | undefined,
+): Promise<Recurring[]> {
+  const broken: Recurring[] = [];
+  for (const each of recurring) {
+    const row = await jobTable(tx, each.route).get(recurringSlot(each.name));
+    const isAhead =
+      row && now !== undefined && hasSchedule(row, each.schedule) && isFarAhead(row, each.schedule, now);
+    if (row === undefined || isAhead) broken.push(each);
   }
-  return missing.length === 0 ? undefined : Object.fromEntries(missing);
+  return broken;
 }
 
-/** It removes no row, because an older version of the app may be the last to start. */
+/** It removes no row of another function, because an older version of the app may be the last to start. */
 export async function addRecurringJobs(
   tx: TransactionContext,
-  functions: App["functions"],
+  { defined }: RoutedApp,
+  recurring: readonly Recurring[],
   environment: Environment,
 ): Promise<void> {
-  for (const [name, { everyMs, route }] of Object.entries(functions)) {
-    if (everyMs === undefined) continue;
-    const table = jobTable(tx, route);
-    const slot = recurringSlot(name);
-    const dueAt = nextRun(everyMs, environment.wallClock());
-    if ((await table.get(MARKER_SLOT)) === undefined) await createJobTable(tx, route);
-    const row = await table.get(slot);
-    if (row === undefined) {
-      const id = newJobId(environment);
-      table.upsert({ slot, function: name, id, state: STATE.recurring, dueAt, attempt: 0, everyMs });
-    } else if (+row.dueAt - +dueAt > (row.everyMs === everyMs ? everyMs + CLOCK_ERROR_MS : 0)) {
-      // The period has become shorter, or a clock that was far ahead has set the time.
-      await table.update(slot, { dueAt, everyMs });
+  for (const { name, route, schedule } of recurring) {
+    const [table, slot, now] = [jobTable(tx, route), recurringSlot(name), environment.wallClock()];
+    const waiting = waitingAfter(now, schedule);
+    await openJobTable(tx, route);
+    let row = await table.get(slot);
+    for (const former of Object.keys(defined).filter(
+      (each) => each !== name && defined[each] === defined[name],
+    )) {
+      const renamed = await table.get(recurringSlot(former));
+      if (renamed === undefined) continue;
+      await table.delete(renamed.slot);
+      if (row !== undefined) continue;
+      row = { ...renamed, slot, function: name };
+      table.upsert(row);
     }
+    if (row === undefined)
+      table.upsert({ ...waiting, slot, function: name, id: newJobId(environment), state: STATE.recurring });
+    else if (hasSchedule(row, schedule) ? isFarAhead(row, schedule, now) : followsAtOnce(row, waiting, now))
+      await table.update(slot, waiting);
   }
+}
+
+function hasSchedule(row: Job, { cron, everyMs }: Schedule): boolean {
+  return row.everyMs === everyMs && (everyMs !== null || row.cron === cron);
+}
+
+function isFarAhead({ dueAt }: Job, { next }: Schedule, now: number): boolean {
+  // The first test spares most reads of a table the evaluation of a cron expression.
+  return +dueAt > now + CLOCK_ERROR_MS && +dueAt > next(next(now)) + CLOCK_ERROR_MS;
+}
+
+/** A longer period begins after the next run, but a calendar must not run at a time that it does not name. */
+function followsAtOnce({ dueAt }: Job, changed: Pick<Job, "cron" | "dueAt">, now: number): boolean {
+  return +dueAt > (changed.cron === null ? +changed.dueAt : now);
 }

@@ -1,4 +1,5 @@
 /** AP-44: the jobs of a node, which are those in the shards that it leads. */
+import type { RunEnd } from "./job-run.ts";
 import { JobRunner } from "./job-runner.ts";
 import type { JobSteps } from "./job-steps.ts";
 import { jobTableOf, routeOfJobTable } from "./job-table.ts";
@@ -13,10 +14,11 @@ export class ShardJobs {
   readonly #runner: JobRunner;
   readonly #keys: ReturnType<FollowLedKeys>;
 
-  constructor(steps: JobSteps, follow: FollowLedKeys) {
+  constructor(steps: JobSteps, follow: FollowLedKeys, onEnd?: (end: RunEnd) => void) {
     this.#runner = new JobRunner(steps, {
       isOwn: (route) => this.#keys.has(jobTableOf(route)),
       isTold: true,
+      onEnd,
     });
     this.#keys = follow(
       (key) => routeOfJobTable(key) !== undefined,
@@ -29,9 +31,9 @@ export class ShardJobs {
     this.#runner.steps = steps;
   }
 
-  /** Aborts the actions, and waits briefly for their outcomes. */
-  async close(): Promise<void> {
+  /** Gives the running actions `graceMs`, and then aborts them. Undefined if there are none. */
+  close(graceMs = 0): Promise<void> | undefined {
     this.#keys.close();
-    await this.#runner.close();
+    return this.#runner.close(graceMs);
   }
 }

@@ -3,11 +3,11 @@
  * those of other threads and processes, which may have ended, by listing the store's tables now and then.
  */
 import { isKhonsuError, type Runtime, systemRuntime } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
 import { isOutage } from "../execution/call.ts";
 import { JobRunner } from "./job-runner.ts";
 import type { JobSteps } from "./job-steps.ts";
-import { listJobTables, routeOfJobTable } from "./job-table.ts";
+import { routesWithJobs } from "./job-table.ts";
+import type { AddedJob } from "./job-writer.ts";
 
 /** The pause between two listings, in milliseconds. */
 const LISTING_MS = 10_000;
@@ -15,14 +15,14 @@ const LISTING_MS = 10_000;
 const PAUSE_PER_LISTING = 200;
 
 export class StoreJobs {
-  readonly onAdded: (route: string, dueAt: number) => void;
+  readonly onAdded: (job: AddedJob) => void;
   readonly #runner: JobRunner;
   #cancel = (): void => {};
   #isClosed = false;
 
   constructor(steps: JobSteps) {
     this.#runner = new JobRunner(steps);
-    this.onAdded = this.#runner.expect;
+    this.onAdded = ({ dueAt, route }) => this.#runner.expect(route, +dueAt);
     void this.#list();
   }
 
@@ -35,11 +35,11 @@ export class StoreJobs {
 
   readonly #list = async (): Promise<void> => {
     const { steps } = this.#runner;
-    const { onEvent, runtime } = steps.environment;
+    const { limits, onEvent, runtime } = steps.environment;
     const startedAt = runtime.now();
     let pauseMs = LISTING_MS;
     try {
-      for (const route of await routesWithJobs(steps)) this.#runner.read(route);
+      for (const route of await routesWithJobs(steps.store, limits.timeoutMs)) this.#runner.read(route);
       // A listing that has waited for a shard says nothing about its cost.
       pauseMs = Math.min(Math.max(pauseMs, PAUSE_PER_LISTING * (runtime.now() - startedAt)), 30 * LISTING_MS);
     } catch (error) {
@@ -48,34 +48,6 @@ export class StoreJobs {
     }
     if (!this.#isClosed) this.#cancel = scheduleInBackground(runtime, pauseMs, this.#list);
   };
-}
-
-/** Runs the jobs that are due by the time, with a clock that stands still at it. */
-export async function runDueJobs(steps: JobSteps, time: number): Promise<void> {
-  const routes = await routesWithJobs(steps);
-  let runner: JobRunner | undefined;
-  try {
-    await new Promise<void>((resolve, onFailure) => {
-      runner = new JobRunner(steps, { now: () => time, onFailure });
-      for (const route of routes) runner.read(route);
-      void runner.whenIdle().then(resolve);
-    });
-  } finally {
-    await runner?.close();
-  }
-}
-
-async function routesWithJobs({ environment, store }: JobSteps): Promise<string[]> {
-  const options = {
-    isolation: "repeatable-read",
-    readOnly: true,
-    timeout: environment.limits.timeoutMs,
-  } as const;
-  const keys = await store.transact(async (tx) => {
-    const found = internalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
-    return found ?? (await listJobTables(tx)).map(({ key }) => key);
-  }, options);
-  return keys.flatMap((key) => routeOfJobTable(key) ?? []);
 }
 
 /** The timer does not keep the process alive, so a script that has no job left ends without `close`. */

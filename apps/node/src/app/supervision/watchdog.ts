@@ -111,9 +111,11 @@ export class Watchdog {
   #onTermination(fields: { readonly milliseconds: number }): void {
     const suspects = this.tracker.takeSuspects();
     const names = [...new Set(suspects.map(({ name }) => name))].join(", ");
+    const job = suspects.length === 1 ? suspects[0]!.job : undefined;
+    const ofApp = { function: names || undefined, job: job?.id, attempt: job?.attempt };
     // A tick outlives the termination, and runs before any timer can mistake the call for one that waits.
     process.nextTick(() => {
-      this.#options.log.error({ function: names || undefined, ...fields }, "stuck code of the app was ended");
+      this.#options.log.error({ ...ofApp, ...fields }, "stuck code of the app was ended");
       for (const code of suspects) code.onStuck(fields.milliseconds / suspects.length, suspects.length === 1);
     });
   }

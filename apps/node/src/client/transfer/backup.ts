@@ -1,5 +1,6 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
+import { pauseJobs, pauseRestoredJobs, routeOfJobTable } from "@khonsu/app/internal";
 import { backupFrames } from "@khonsu/cluster";
 import {
   completePartitions,
@@ -23,6 +24,7 @@ import { isPartitionKey, partitionNameOf, tableOfKey } from "@khonsu/core/tables
 import { writeFile } from "@khonsu/files";
 import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
+import { restoredJobsNotice } from "../manage-jobs.ts";
 import type { StoreClient } from "../store-client.ts";
 import { checkBackup, readBackup } from "./backup-file.ts";
 import { Import, type Imported } from "./import-parts.ts";
@@ -89,7 +91,8 @@ interface RestoreOptions {
   readonly restart?: true;
   readonly fillMissing?: true;
   readonly setAside?: true;
-  /** Receives a sentence for each table that is not restored as it is in the backup. */
+  readonly pauseJobs?: true;
+  /** Receives a sentence for each table that is not restored as it is in the backup, and one about jobs. */
   readonly onNotice?: (text: string) => void;
 }
 
@@ -152,8 +155,14 @@ export async function restore(
           ? { mode: "replace", definition }
           : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true },
       isNextPartDone: () => run.isNextPartDone,
-      commit: ({ rows, write }) => run.addWhole(byTable(rows), write),
+      commit: ({ rows, write }) =>
+        run.addWhole(byTable(rows), async (tx) => {
+          await write(tx);
+          const routes = [...rows.keys()].flatMap((key) => routeOfJobTable(key) ?? []);
+          if (options.pauseJobs && routes.length > 0) await pauseRestoredJobs(tx, routes);
+        }),
     });
+    if (options.pauseJobs) await pauseJobs(store);
     incomplete = await completePartitions(store, plan, options.fillMissing === true, options.onNotice);
     await run.end();
   } catch (error) {
@@ -161,6 +170,8 @@ export async function restore(
   } finally {
     phase.end();
   }
+  const notice = await restoredJobsNotice(store, declared);
+  if (notice !== undefined) options.onNotice?.(notice);
   if (incomplete.length > 0)
     throw incompleteTables(incomplete, "this one with --exists replace --fill-missing");
   await verifyRestore(store, declared);

@@ -9,6 +9,7 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom
 import type { NodeStatus } from "../node-status.ts";
 import { FunctionMetrics } from "./function-metrics.ts";
 import { GatheredDurations } from "./gathered-durations.ts";
+import { JobMetrics } from "./job-metrics.ts";
 import { type Series, STATUS_COUNTERS, STATUS_GAUGES } from "./status-metrics.ts";
 
 /** The limits of the histograms' buckets, from a tenth of a millisecond to ten seconds. */
@@ -28,6 +29,7 @@ export class NodeMetrics {
   readonly #syncSeconds: GatheredDurations;
   readonly #fenced: Counter;
   readonly functions: FunctionMetrics;
+  readonly jobs: JobMetrics;
   /**
    * Whether metrics of the process are still to be added. That is done at the first scrape, because a timer
    * measures the event loop's delay a hundred times per second from then on.
@@ -80,6 +82,7 @@ export class NodeMetrics {
       registers,
     });
     this.functions = new FunctionMetrics(registers, SECONDS);
+    this.jobs = new JobMetrics(registers);
     for (const series of STATUS_GAUGES) this.#addGauge(series, registers);
     for (const series of STATUS_COUNTERS) this.#addCounter(series, registers);
   }
@@ -102,6 +105,7 @@ export class NodeMetrics {
     this.#commitSeconds.flush();
     this.#syncSeconds.flush();
     this.functions.flush();
+    this.jobs.flush();
     return this.#registry.metrics();
   }
 
