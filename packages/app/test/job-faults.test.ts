@@ -176,7 +176,7 @@ test("a backlog is claimed in few commits", async () => {
   const before = commits();
   await on.runtime.elapse(1000);
   // The jobs themselves take 100, since 48 of them run at a time.
-  expect(commits() - before).toBeLessThanOrEqual(125);
+  expect(commits() - before).toBeLessThanOrEqual(105);
   expect(await balances(on)).toEqual({ ann: 4800 });
   expect(
     await finished(

@@ -9,17 +9,19 @@ import type { JobSteps } from "./job-steps.ts";
 import { claimSlot, type DueJob, type JobTable, NO_JOB, NO_RUNNER } from "./job-table.ts";
 
 /** The jobs in a claim. After a crash so many run singly, at two commits each. */
-export const CLAIM_JOBS_MAX = 256;
+export const CLAIM_JOBS_MAX = 512;
 /** For so many milliseconds, the runner of a claim is taken to be alive. */
 const CLAIM_MS = 1000;
+
+const ONLY_ID = { columns: ["id"] } as const;
 
 type Entry = readonly [slot: string, dueAt: number];
 
 interface Claim {
   /** Resolves with whether the jobs may run. */
   readonly committed: Promise<boolean>;
-  /** The due times of the jobs that have not been started, by id. */
-  readonly unused: Map<string, number>;
+  /** The jobs that have not been started, by id, in the order in which they are due. */
+  readonly unused: Map<string, DueJob>;
 }
 
 /** The claims of one runner. */
@@ -38,25 +40,38 @@ export class JobClaims {
     return this.#claims.get(route)?.get(name)?.unused.size ?? 0;
   }
 
+  /** The next claimed jobs, which thus need not be read again. */
+  nextOf(route: string, name: string, countMax: number): DueJob[] {
+    const jobs: DueJob[] = [];
+    for (const job of this.#claims.get(route)?.get(name)?.unused.values() ?? []) {
+      if (jobs.length === countMax) break;
+      jobs.push(job);
+    }
+    return jobs;
+  }
+
   /**
-   * Resolves with whether the jobs may run. Undefined if there are none.
+   * Resolves with whether the starting jobs may run. Undefined if there are none. If only later ones lack a
+   * claim, the new claim shares the commit of the starting ones.
    *
-   * @param starting all of one function
-   * @param due the jobs for a new claim: these, those that are running, and those that will start next
+   * @param jobs all of one function: those that are due, those of them that are not running, and those of
+   *   these that start now
    */
   cover(
     steps: JobSteps,
     route: string,
-    starting: readonly DueJob[],
-    due: () => readonly DueJob[],
+    jobs: Record<"due" | "waiting" | "starting", readonly DueJob[]>,
   ): Promise<boolean> | undefined {
+    const { due, starting, waiting } = jobs;
     if (starting.length === 0) return undefined;
     const name = starting[0]!.function;
     const claims = this.#claims.get(route) ?? new Map<string, Claim>();
-    const covers = ({ dueAt, id }: DueJob) => claims.get(name)?.unused.get(id) === +dueAt;
-    if (!starting.every(covers)) this.#claims.set(route, claims.set(name, this.#claim(steps, route, due())));
-    const { committed, unused } = claims.get(name)!;
-    for (const { id } of starting) unused.delete(id);
+    const former = claims.get(name);
+    const isCovered = ({ dueAt, id }: DueJob) => former?.unused.get(id)?.dueAt.getTime() === +dueAt;
+    const claim = waiting.every(isCovered) ? former! : this.#claim(steps, route, due, waiting);
+    const { committed } = starting.every(isCovered) ? former! : claim;
+    this.#claims.set(route, claims.set(name, claim));
+    for (const { id } of starting) claim.unused.delete(id);
     return committed;
   }
 
@@ -86,8 +101,8 @@ export class JobClaims {
     this.#claims.delete(route);
   }
 
-  #claim(steps: JobSteps, route: string, jobs: readonly DueJob[]): Claim {
-    const unused = new Map(jobs.map(({ dueAt, id }) => [id, +dueAt]));
+  #claim(steps: JobSteps, route: string, jobs: readonly DueJob[], waiting: readonly DueJob[]): Claim {
+    const unused = new Map(waiting.map((job) => [job.id, job]));
     const committed = steps
       .commit(route, { name: jobs[0]!.function }, (table) =>
         claimJobs(table, this.#runner, jobs, this.#now()),
@@ -112,8 +127,9 @@ async function claimJobs(
   now: number,
 ): Promise<boolean> {
   const slot = claimSlot(jobs[0]!.function);
-  const earlier = await table.get(slot);
-  if (earlier !== undefined && earlier.id !== runner) {
+  const owner = (await table.get(slot, ONLY_ID))?.id;
+  if (owner !== undefined && owner !== runner) {
+    const earlier = (await table.get(slot))!;
     const entries = JSON.parse(earlier.args!) as Entry[];
     const rows = await Promise.all(
       entries.map(([each]) => table.get(each, { columns: ["dueAt", "runner"] })),
@@ -127,11 +143,11 @@ async function claimJobs(
     }
   }
   const args = JSON.stringify(jobs.map((job): Entry => [job.slot, +job.dueAt]));
-  table.upsert({ ...NO_JOB, slot, id: runner, dueAt: new Date(now), args });
+  const claim = { id: runner, dueAt: new Date(now), args };
+  await (owner === undefined ? table.insert({ ...NO_JOB, slot, ...claim }) : table.update(slot, claim));
   return true;
 }
 
 async function dropClaim(table: JobTable, runner: string, name: string): Promise<void> {
-  if ((await table.get(claimSlot(name), { columns: ["id"] }))?.id === runner)
-    await table.delete(claimSlot(name));
+  if ((await table.get(claimSlot(name), ONLY_ID))?.id === runner) await table.delete(claimSlot(name));
 }

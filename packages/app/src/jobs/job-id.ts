@@ -17,23 +17,25 @@ export function newJobId({ runtime, wallClock }: Environment): string {
 /** The ids of the jobs that one run of a job adds. Stored ids depend on every detail of this. */
 export class ChildIds {
   readonly #parent: string;
-  readonly #time: number;
-  readonly #counts = new Map<string, number>();
+  readonly #period: number | undefined;
+  #counts: Map<string, number> | undefined = undefined;
 
   /** @param period the time for which a recurring job runs, since all its runs have one id */
   constructor(parent: string, period: number | undefined) {
     this.#parent = parent;
-    this.#time = period ?? timeOfId(parent);
+    this.#period = period;
   }
 
   /** @param route only one that the parent names, because a deployment may move the parent itself */
   next(name: string, route: string | undefined, key: string | undefined, args: string | undefined): string {
     const what = JSON.stringify([name, route, key, key === undefined ? canonical(args) : undefined]);
+    const time = this.#period ?? timeOfId(this.#parent);
+    this.#counts ??= new Map();
     const number = this.#counts.get(what) ?? 0;
     this.#counts.set(what, number + 1);
-    const hash = sha256(ENCODER.encode(`${this.#parent} ${this.#time} ${number} ${what}`));
+    const hash = sha256(ENCODER.encode(`${this.#parent} ${time} ${number} ${what}`));
     const part = (from: number) => hash.subarray(from, from + 6).reduce((sum, byte) => sum * 256 + byte, 0);
-    return idOf(this.#time, part(0), part(6));
+    return idOf(time, part(0), part(6));
   }
 }
 

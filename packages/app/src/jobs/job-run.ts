@@ -53,7 +53,7 @@ export interface JobControl {
   readonly onAdded: ((job: AddedJob, parent: Job) => void) | undefined;
   readonly onEnd: ((end: RunEnd) => void) | undefined;
   /** Aborted when the runner closes. */
-  readonly signal: AbortSignal;
+  readonly signal: () => AbortSignal;
   /** Waits before the store is tried again. Resolves with false if it is not to be tried again. */
   readonly pause: () => Promise<boolean>;
 }
@@ -162,7 +162,7 @@ export class JobRun {
     const end = await attemptAction(
       definition,
       this.#job as Job,
-      this.#control.signal,
+      this.#control.signal(),
       environment,
       this.#mayRun,
     );
@@ -224,8 +224,11 @@ export class JobRun {
       isHeld = !this.#mayRun();
       if (isHeld) return;
       const dueAt = schedule === undefined ? (row.scheduledAt ?? row.dueAt) : periodOf(row, schedule);
+      const { app, environment, names } = this.#steps.scope;
       const scope = {
-        ...this.#steps.scope,
+        app,
+        names,
+        environment,
         now,
         onAdded: onAdded && ((added: AddedJob) => onAdded(added, row)),
       };
@@ -238,7 +241,8 @@ export class JobRun {
         ids,
       });
       await run.settle(row, table);
-      await run.body({ ...context, jobs, job: { id, attempt, dueAt: new Date(dueAt) } }, row);
+      const { tables, tx, user } = context;
+      await run.body({ tables, tx, user, jobs, job: { id, attempt, dueAt: new Date(dueAt) } }, row);
       const finishing = jobs.finish();
       if (finishing !== undefined) await finishing;
     };

@@ -73,8 +73,8 @@ export class JobRunner {
   readonly #reading = new Set<string>();
   /** By function, the routes whose due jobs wait for a slot. They take turns in this order. */
   readonly #waiting = new Map<string, Set<string>>();
-  /** By the id and the route of each job that is running. They are aborted when the runner closes. */
-  readonly #running = new Map<string, AbortController>();
+  /** By the id and the route of each job that is running. Few need a signal, and making one is slow. */
+  readonly #running = new Map<string, AbortController | undefined>();
   readonly #listeners = new Set<() => void>();
   /** The routes with a job that has to run singly (AP-52), while another one does. They take turns too. */
   readonly #waitingSingly = new Set<string>();
@@ -82,6 +82,7 @@ export class JobRunner {
   readonly #timer: EarliestTimer;
   #cancelContinue: (() => void) | undefined = undefined;
   #isClosed = false;
+  #isAborted = false;
 
   constructor(steps: JobSteps, options: JobRunnerOptions = {}) {
     const { limits, runtime, wallClock } = steps.environment;
@@ -138,7 +139,8 @@ export class JobRunner {
     });
     const isIdle = () => this.#actions.isIdle && this.#single === undefined && dropping === undefined;
     const abort = (): Promise<void> | undefined => {
-      for (const controller of this.#running.values()) controller.abort();
+      for (const controller of this.#running.values()) controller?.abort();
+      this.#isAborted = true;
       // Each action ends within this time, and then needs a commit.
       return isIdle() ? undefined : this.#within(2 * CLOSING_MS, isIdle);
     };
@@ -260,20 +262,24 @@ export class JobRunner {
       return undefined;
     }
     const slots = this.#slotsOf(name);
-    const room = slots.roomFor(name);
-    const waiting = this.#waiting.get(name);
-    const [first = route] = waiting ?? [];
-    if (first !== route || room === 0) return 0;
+    const room = this.#roomOf(route, name);
+    if (room === 0 || this.#claims.unusedOf(route, name) >= 2 * room) return 0;
     // The rows of the jobs that are running are still due.
     const limit = room + slots.countOf(name) + 1 + (this.#options.manual?.skipped.size ?? 0);
-    const claimsAhead =
-      waiting !== undefined && slots === this.#mutations && this.#claims.unusedOf(route, name) < room;
-    return claimsAhead ? Math.max(limit, CLAIM_JOBS_MAX) : limit;
+    const hasBacklog = this.#waiting.has(name) && slots === this.#mutations && !this.#options.manual;
+    return hasBacklog ? Math.max(limit, CLAIM_JOBS_MAX) : limit;
+  }
+
+  /** The free slots of a function, unless another route is before this one. */
+  #roomOf(route: string, name: string): number {
+    const [first = route] = this.#waiting.get(name) ?? [];
+    return first === route ? this.#slotsOf(name).roomFor(name) : 0;
   }
 
   #startAll(route: string, { byFunction, nextAt, settings }: ReadTable): void {
     const { manual } = this.#options;
-    for (const [name, { hasMore, jobs }] of byFunction) {
+    for (const [name, { hasMore, jobs: read }] of byFunction) {
+      const jobs = read.length > 0 ? read : this.#claims.nextOf(route, name, this.#roomOf(route, name));
       const [slots, definition] = [this.#slotsOf(name), this.steps.functionOf(name)];
       const isSingle = (job: DueJob) => job.runner !== null && beginsWithBody(definition, job);
       const isClaimed = (job: DueJob) => !manual && job.runner === null && beginsWithBody(definition, job);
@@ -281,9 +287,11 @@ export class JobRunner {
       const single = this.#single === undefined ? fresh.find(isSingle) : undefined;
       const ready = fresh.filter((job) => job === single || !isSingle(job));
       const starting = ready.slice(0, slots.roomFor(name));
-      const claimed = this.#claims.cover(this.steps, route, starting.filter(isClaimed), () =>
-        jobs.filter(isClaimed),
-      );
+      const claimed = this.#claims.cover(this.steps, route, {
+        due: jobs.filter(isClaimed),
+        waiting: fresh.filter(isClaimed),
+        starting: starting.filter(isClaimed),
+      });
       for (const job of starting) {
         const frees = [slots.take(name), ...(job === single ? [this.#beginSingle(job)] : [])];
         void this.#run(route, job, settings, isClaimed(job) ? claimed : undefined, frees);
@@ -324,16 +332,31 @@ export class JobRunner {
     frees: readonly (() => void)[],
   ): Promise<void> {
     const key = `${job.id} ${route}`;
-    const closing = new AbortController();
-    const { signal } = closing;
-    const pause = () => this.#pause(signal);
-    this.#running.set(key, closing);
+    const { now, onAdded, onEnd, runner } = this.#control;
+    const signal = () => this.#signalOf(key);
+    const pause = () => this.#pause(signal());
+    this.#running.set(key, undefined);
     if (claimed !== undefined && !(await claimed)) await pause();
     else if (!this.#isClosed)
-      await new JobRun(this.steps, route, job, { ...this.#control, settings, signal, pause }).run();
+      await new JobRun(this.steps, route, job, {
+        runner,
+        now,
+        onAdded,
+        onEnd,
+        settings,
+        signal,
+        pause,
+      }).run();
     this.#running.delete(key);
     for (const free of frees) free();
     this.read(route);
+  }
+
+  #signalOf(key: string): AbortSignal {
+    const controller = this.#running.get(key) ?? new AbortController();
+    this.#running.set(key, controller);
+    if (this.#isAborted) controller.abort();
+    return controller.signal;
   }
 
   async #pause(signal: AbortSignal): Promise<boolean> {
