@@ -209,8 +209,8 @@ test("a function that keeps getting stuck is paused, until it is resumed or depl
   await startJobs(on, { credit: loop });
   await base.runtime.elapse(20_000);
   const [{ ann }, failed] = [await balances(on), await storedJobs(on)];
-  // Only a job that was stuck three times has used up its attempts.
-  expect([ann! + failed.length, failed.length <= 2]).toEqual([40, true]);
+  // Only the jobs that were stuck may have used up their attempts.
+  expect([ann! + failed.length, failed.length <= runs - ann!]).toEqual([40, true]);
 });
 
 test("an operator retries failed jobs with their ids and keys, and cancels others", async () => {

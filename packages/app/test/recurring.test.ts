@@ -40,7 +40,7 @@ test.each([
   expect(runs).toEqual(expected);
 });
 
-test("a run is repeated up to its attempts for the same due time, and the series goes on", async () => {
+test("a run is repeated up to its attempts for the same due time, and the series continues", async () => {
   await using db = await Khonsu.open();
   const from = Date.parse("2027-01-01");
   const runs: string[] = [];

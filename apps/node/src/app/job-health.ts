@@ -1,6 +1,6 @@
 /**
- * AP-55: what an operator has to know about the jobs in the shards that this node leads. It reads their
- * tables by itself, because it matters most when no runner does, as on a node without the app.
+ * AP-55: what an operator has to know about the jobs in the shards that this node leads. It does not rely on
+ * a runner, because it matters most when there is none, as on a node without the app.
  */
 import type { FollowLedKeys, JobSettings, JobSteps, JobSummary } from "@khonsu/app/internal";
 import type { Runtime, TransactionContext } from "@khonsu/core";

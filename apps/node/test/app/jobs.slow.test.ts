@@ -100,7 +100,12 @@ test("failed jobs show in the status and the metrics, until they are cancelled",
   const metrics = () => fetch(`http://${cluster.addresses[0]}/metrics`).then((response) => response.text());
   const id = await api.later({ name: "<refused", afterMs: 0 });
   await expect.poll(warnings, PATIENTLY).toMatch(/1 job of expire failed/);
+  expect(await khonsu("jobs", "pause", "expire")).toMatchObject({
+    stderr: "The jobs of expire are paused\n",
+  });
   expect(await khonsu("jobs", "retry", "expire", id)).toMatchObject({ status: 0, stderr: "1 job retried\n" });
+  await expect.poll(metrics, PATIENTLY).toMatch(/khonsu_job_oldest_due_seconds\{function="expire".*\} [1-9]/);
+  expect(await khonsu("jobs", "resume", "expire")).toMatchObject({ status: 0 });
   await expect
     .poll(metrics, PATIENTLY)
     .toMatch(/khonsu_job_runs_total\{function="expire",result="failed".*\} 2$/m);

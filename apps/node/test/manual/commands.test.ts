@@ -52,6 +52,14 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
     "docker compose up --build --detach",
     "docker compose exec node-1 khonsu status",
   ],
+  "they need stored jobs, with which jobs.slow.test.ts and life.installed.ts run them": [
+    "khonsu jobs list [FUNCTION]",
+    "khonsu jobs retry FUNCTION [ID...]",
+    "khonsu jobs cancel FUNCTION ID...",
+    "khonsu jobs pause [FUNCTION]",
+    "khonsu jobs resume [FUNCTION]",
+    "khonsu jobs resume",
+  ],
   "they only name a program or an option": [
     "npx khonsu",
     "khonsu sql --dir",

@@ -165,7 +165,7 @@ class SimulatedWorld implements World {
     await this.#deployOn(id);
   }
 
-  /** It is refused while another split is in progress, and goes on during the next operations. */
+  /** It is refused while another split is in progress, and continues during the next operations. */
   async #split(): Promise<void> {
     const shard = Math.floor(this.#life.pick([0, 0.5, 0.9]) * this.#cluster.placement.shardCount);
     const splitting = this.#cluster.member(1).changeShards({ kind: "split", shard });

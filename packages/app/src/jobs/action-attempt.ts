@@ -4,6 +4,7 @@ import { CallError, isAppError } from "../errors.ts";
 import { validArguments } from "../execution/admission.ts";
 import { failureReply, withinLimit } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
+import { StuckError } from "../execution/stuck-calls.ts";
 import { type AppCode, inOwnJob } from "../execution/supervisor.ts";
 import { errorReply, resultReply } from "../reply.ts";
 import type { Job } from "./job-table.ts";
@@ -33,7 +34,7 @@ export function attemptAction(
 ): Promise<AttemptEnd | undefined> {
   const { runtime, stuck, supervisor } = environment;
   const { run, timeoutMs } = definition.action!;
-  const identity = { name, id: undefined, job: { id, attempt }, user: undefined, onFailure: undefined };
+  const identity = { name, id, job: { id, attempt }, user: undefined, onFailure: undefined };
   const controller = new AbortController();
   return new Promise((resolve) => {
     let isEnded = false;
@@ -101,6 +102,7 @@ export function attemptAction(
     );
     if (closing.aborted) onClosing();
     else closing.addEventListener("abort", onClosing);
-    asApp(() => void execute());
+    if (stuck.has(identity)) giveUp(new StuckError(name));
+    else asApp(() => void execute());
   });
 }

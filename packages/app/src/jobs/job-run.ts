@@ -72,7 +72,6 @@ export class JobRun {
   readonly #steps: JobSteps;
   readonly #route: string;
   readonly #control: JobControl;
-  readonly #mayRun: () => boolean;
   /** The row as the next step expects it. */
   #job: DueJob;
 
@@ -81,7 +80,6 @@ export class JobRun {
     this.#route = route;
     this.#job = job;
     this.#control = control;
-    this.#mayRun = steps.stuck.permit(job.function);
   }
 
   /** Never rejects. If the job is still due afterwards, it has paused, so the runner does not spin. */
@@ -150,6 +148,7 @@ export class JobRun {
   async #runAction(definition: AppFunction): Promise<StepEnd> {
     const before = this.#job;
     const attempt = before.attempt + 1;
+    const mayRun = this.#steps.stuck.permit(before.function);
     const leased = await this.#advance((row) => ({
       ...this.#postponed(row, definition.action!.timeoutMs + this.#backoffMs(attempt)),
       state: STATE.started,
@@ -164,7 +163,7 @@ export class JobRun {
       this.#job as Job,
       this.#control.signal(),
       environment,
-      this.#mayRun,
+      mayRun,
     );
     if (end === undefined) return this.#giveWay({ state: before.state, attempt: before.attempt });
     if (end.isFinal || attempt >= attemptsOf(definition)) return this.#finish(definition, end.reply);
@@ -215,13 +214,14 @@ export class JobRun {
     readonly onTaken: () => void;
   }): Promise<StepEnd> {
     const { attempt, changes = {}, onThrown, schedule } = run;
+    const mayRun = this.#steps.stuck.permit(this.#job.function);
     const begun = this.#job.runner === null ? undefined : await this.#beginSingly(onThrown);
     if (begun !== undefined) return begun;
     const { id } = this.#job;
     const { now, onAdded } = this.#control;
     let isHeld = false;
     const step = async (row: Job, table: JobTable, context: StepContext): Promise<void> => {
-      isHeld = !this.#mayRun();
+      isHeld = !mayRun();
       if (isHeld) return;
       const dueAt = schedule === undefined ? (row.scheduledAt ?? row.dueAt) : periodOf(row, schedule);
       const { app, environment, names } = this.#steps.scope;

@@ -67,7 +67,8 @@ export class JobSteps {
     const run: AppFunction["run"] = (context) => step(jobTable(context.tx, route), context as StepContext);
     let cause: unknown;
     const reply = await this.#submit({
-      id: undefined,
+      // AP-29 holds for a job as for a call. A stuck `run` has another id, so that it does not stop `finish`.
+      id: identity.job && `body of ${identity.job.id}`,
       name: identity.name,
       job: identity.job,
       definition: { kind: "mutation", access: "internal", route, args: undefined, run },
