@@ -63,7 +63,8 @@ export function orderApp(
         return;
       }
       await count(context, shop, `ended ${key}`);
-      if (style === "flaky" && runtime.random() < 0.4) throw new Error("flaky");
+      // After more failures, the pause would outlast the run.
+      if (style === "flaky" && context.job!.attempt <= 4 && runtime.random() < 0.4) throw new Error("flaky");
       if (style === "alone") context.tx.savepoint("alone");
       if (style === "waits") await sleep(20);
     },
