@@ -3,13 +3,13 @@ import { rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { app, type Migration } from "../src/index.ts";
-import { findJobs, jobSettingsOf, type StoredJob } from "../src/jobs/job-admin.ts";
+import { AppError, app, type Migration } from "../src/index.ts";
+import { findJobs, jobSettingsOf, retryJobs, type StoredJob } from "../src/jobs/job-admin.ts";
 import { isMoving } from "../src/jobs/job-settings.ts";
 import { jobTable, jobTableOf, MARKER_SLOT } from "../src/jobs/job-table.ts";
 import { describeRoute, routeFor, withPartitionCount } from "../src/route.ts";
 import { finished } from "./job-app.ts";
-import { embedded, STORES, start, type TestStore } from "./stores.ts";
+import { embedded, STORES, start, type TestStore, wallClockOf } from "./stores.ts";
 
 interface Version {
   readonly route?: string;
@@ -17,6 +17,7 @@ interface Version {
   readonly partitions?: number;
   readonly names?: readonly string[];
   readonly migrate?: "add" | "cancel";
+  readonly isBroken?: boolean;
 }
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +31,7 @@ const args = z.object({
 
 async function deploy(
   on: TestStore,
-  { isAuditFirst, migrate, names = ["release"], partitions, route }: Version = {},
+  { isAuditFirst, isBroken, migrate, names = ["release"], partitions, route }: Version = {},
 ) {
   const layout = partitions === undefined ? {} : { partitionBy: ["shop" as const], partitions };
   const holds = rowType({ shop: new Int32(), key: new Utf8() }, { key: ["shop", "key"], ...layout });
@@ -49,7 +50,10 @@ async function deploy(
   const common = { access: "internal", args, ...(route && { route }) } as const;
   const release = mutation({
     ...common,
-    run: ({ tx }, { key, shop }) => tx.onCommit(() => void ran.push(`${shop} ${key}`)),
+    run({ tx }, { key, shop }) {
+      if (isBroken) throw new AppError("BROKEN");
+      tx.onCommit(() => void ran.push(`${shop} ${key}`));
+    },
   });
   const slow = action({
     args,
@@ -249,4 +253,41 @@ test("a recurring mutation moves with its id, and runs once for both versions", 
   await on.runtime.elapse(120_000);
   expect([...old.ticks, ...next.ticks]).toEqual(Array(3).fill(old.ticks[0]));
   expect(await change(on, (tx) => tx.table(jobTableOf("holds")).get("tick*"))).toBeUndefined();
+});
+
+describe("a failed job that is retried", () => {
+  const shared: Version = { route: "holds({shop})", partitions: 1, isBroken: true };
+  const retry = (on: TestStore) =>
+    finished(on, retryJobs(on.store, { state: "failed" }, wallClockOf(on) + HOUR_MS));
+  const refusal = { changed: 0, refused: [{ why: "a newer job has its key" }] };
+
+  test("is refused if its shop has a newer job in the other slot of the key", async () => {
+    await using on = await embedded();
+    const { hold, pay } = await deploy(on, shared);
+    await hold({ shop: 1, key: "k" });
+    await hold({ shop: 2, key: "k", afterMs: 100 });
+    await on.runtime.elapse(1000);
+    await pay({ shop: 1, key: "k" });
+    await hold({ shop: 2, key: "k" });
+    expect(await retry(on)).toMatchObject(refusal);
+  });
+
+  test("is refused if a newer job has its key under another name of the function", async () => {
+    await using on = await embedded();
+    const old = await deploy(on, { isBroken: true });
+    await old.hold({ key: "k", afterMs: 100 });
+    await on.runtime.elapse(1000);
+    await (await deploy(on, { names: ["release", "free"] })).hold({ key: "k" });
+    expect(await retry(on)).toMatchObject(refusal);
+  });
+
+  test("is not refused for the job of another shop, and its key finds it", async () => {
+    await using on = await embedded();
+    const { hold, pay } = await deploy(on, shared);
+    await hold({ shop: 1, key: "k", afterMs: 100 });
+    await on.runtime.elapse(1000);
+    await hold({ shop: 2, key: "k" });
+    expect(await retry(on)).toEqual({ changed: 1, refused: [] });
+    expect([await pay({ shop: 1, key: "k" }), await pay({ shop: 2, key: "k" })]).toEqual([true, true]);
+  });
 });

@@ -1,6 +1,8 @@
 /** AP-54: what an operator does with jobs. It needs no app, since it only changes their rows and settings. */
 import type { TransactionContext } from "@khonsu/core";
 import { SERIALIZABLE } from "../execution/call.ts";
+import { findKey, withOtherNames } from "./job-keys.ts";
+import { JobLocations, originOf } from "./job-locations.ts";
 import {
   ALL_FUNCTIONS,
   changeState,
@@ -62,10 +64,10 @@ export async function* findJobs(
 
 /** Makes failed jobs due again, with their ids and keys, and with all their attempts. */
 export function retryJobs(store: JobStore, filter: JobFilter, now: number): Promise<JobChanges> {
-  return changeJobs(store, filter, async (job, table) => {
+  return changeJobs(store, filter, async (job, table, tx, route) => {
     if (job.state !== STATE.failed) return "it has not failed";
-    const slot = liveSlotOf(job);
-    if ((await table.get(slot)) !== undefined) return "a newer job has its key";
+    const slot = await freeSlotOf(tx, route, job);
+    if (slot === undefined) return "a newer job has its key";
     // If only `finish` has failed, the service must not be called again.
     const state =
       keyOf(job) === undefined ? STATE.recurring : job.outcome === null ? STATE.pending : STATE.finishing;
@@ -73,6 +75,25 @@ export function retryJobs(store: JobStore, filter: JobFilter, now: number): Prom
     table.upsert({ ...job, slot, state, dueAt: new Date(now), attempt: 0, postponedAt: null });
     return undefined;
   });
+}
+
+/** Undefined if a job has the key. It may have another name, slot or table than the failed one had. */
+async function freeSlotOf(tx: TransactionContext, route: string, job: Job): Promise<string | undefined> {
+  const key = keyOf(job);
+  if (key === undefined)
+    return (await jobTable(tx, route).get(liveSlotOf(job))) === undefined ? liveSlotOf(job) : undefined;
+  const { partitions, settings } = await readState(tx);
+  const [locations, origin] = [new JobLocations(settings, new Map(partitions)), originOf(job)];
+  const destination = locations.destinationOf(origin);
+  const { found, slot } = await findKey(tx, {
+    locations,
+    names: withOtherNames([job.function], settings),
+    key,
+    home: destination?.route === route ? destination : { route, tenant: undefined },
+    guesses: destination === undefined ? [] : [destination],
+    former: destination === undefined ? [] : locations.locationsOf(origin!),
+  });
+  return found.length === 0 ? slot : undefined;
 }
 
 /** Removes jobs that wait or have failed. An app adds the rows of its recurring mutations again. */
@@ -88,7 +109,7 @@ export function cancelJobs(store: JobStore, filter: JobFilter): Promise<JobChang
 async function changeJobs(
   store: JobStore,
   filter: JobFilter,
-  change: (job: Job, table: JobTable) => Promise<string | undefined>,
+  change: (job: Job, table: JobTable, tx: TransactionContext, route: string) => Promise<string | undefined>,
 ): Promise<JobChanges> {
   const refused: { id: string; why: string }[] = [];
   // A retried job gets a later slot, where the next page would find it again.
@@ -101,7 +122,9 @@ async function changeJobs(
       const [table, whys] = [jobTable(tx, route), [] as typeof refused];
       for (const job of jobs) {
         const row = await table.get(job.slot);
-        const why = isUnchanged(row, job) ? await change(row, table) : "it has just run or changed";
+        const why = isUnchanged(row, job)
+          ? await change(row, table, tx, route)
+          : "it has just run or changed";
         if (why !== undefined) whys.push({ id: job.id, why });
       }
       return whys;
