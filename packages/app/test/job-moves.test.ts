@@ -4,7 +4,14 @@ import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { AppError, app, type Migration } from "../src/index.ts";
-import { findJobs, jobSettingsOf, retryJobs, type StoredJob } from "../src/jobs/job-admin.ts";
+import {
+  findJobs,
+  jobSettingsOf,
+  pauseJobs,
+  resumeJobs,
+  retryJobs,
+  type StoredJob,
+} from "../src/jobs/job-admin.ts";
 import { isMoving } from "../src/jobs/job-settings.ts";
 import { jobTable, jobTableOf, MARKER_SLOT } from "../src/jobs/job-table.ts";
 import { describeRoute, routeFor, withPartitionCount } from "../src/route.ts";
@@ -290,4 +297,17 @@ describe("a failed job that is retried", () => {
     expect(await retry(on)).toEqual({ changed: 1, refused: [] });
     expect([await pay({ shop: 1, key: "k" }), await pay({ shop: 2, key: "k" })]).toEqual([true, true]);
   });
+});
+
+test("a pause holds for all names of a function, and each of them ends it", async () => {
+  await using on = await embedded();
+  await (await deploy(on)).close();
+  await finished(on, pauseJobs(on.store, "release"));
+  const { hold, ran } = await deploy(on, { names: ["release", "free"] });
+  await hold({ shop: 1, key: "k", afterMs: 100 });
+  await on.runtime.elapse(1000);
+  expect(ran).toEqual([]);
+  await finished(on, resumeJobs(on.store, "free"));
+  await on.runtime.elapse(11_000);
+  expect(ran).toEqual(["1 k"]);
 });

@@ -8,6 +8,7 @@ import {
   changeState,
   copySettings,
   copySettingsTo,
+  isSameFunction,
   type JobSettings,
   openJobTable,
   readState,
@@ -166,7 +167,7 @@ export async function resumeJobs(store: JobStore, name?: string): Promise<boolea
       return { ...state, stuckRuns: [], settings: { ...state.settings, paused: [], stuck: [] } };
     const settings = {
       ...state.settings,
-      paused: paused.filter((each) => each !== name),
+      paused: paused.filter((each) => !isSameFunction(state.settings, name, each)),
       stuck: without(stuck, name),
     };
     return { ...state, stuckRuns: without(state.stuckRuns, name), settings };

@@ -83,9 +83,16 @@ export function isMoving({ formerPartitions, formerRoutes }: JobSettings): boole
   return formerRoutes.length + formerPartitions.length > 0;
 }
 
+/** Whether these name one function, as they do once it has been renamed. */
+export function isSameFunction({ aliases }: JobSettings, name: string, other: string): boolean {
+  return name === other || aliases.some((pair) => pair[0] === name && pair[1] === other);
+}
+
 /** Who has paused the function for this version of the app. Undefined if its jobs run. */
-export function pauseOf({ paused, stuck }: JobSettings, name: string, version: string | undefined) {
-  if (paused.includes(ALL_FUNCTIONS) || paused.includes(name)) return "operator";
+export function pauseOf(settings: JobSettings, name: string, version: string | undefined) {
+  const { paused, stuck } = settings;
+  if (paused.some((each) => each === ALL_FUNCTIONS || isSameFunction(settings, name, each)))
+    return "operator";
   return version !== undefined && lookUp(stuck, name) === version ? "stuck" : undefined;
 }
 
