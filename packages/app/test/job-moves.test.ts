@@ -24,6 +24,7 @@ interface Version {
   readonly partitions?: number;
   readonly names?: readonly string[];
   readonly migrate?: "add" | "cancel";
+  readonly tickNames?: readonly string[];
   readonly isBroken?: boolean;
 }
 
@@ -38,7 +39,15 @@ const args = z.object({
 
 async function deploy(
   on: TestStore,
-  { isAuditFirst, isBroken, migrate, names = ["release"], partitions, route }: Version = {},
+  {
+    isAuditFirst,
+    isBroken,
+    migrate,
+    names = ["release"],
+    partitions,
+    route,
+    tickNames = ["tick"],
+  }: Version = {},
 ) {
   const layout = partitions === undefined ? {} : { partitionBy: ["shop" as const], partitions };
   const holds = rowType({ shop: new Int32(), key: new Utf8() }, { key: ["shop", "key"], ...layout });
@@ -68,14 +77,15 @@ async function deploy(
     run: () => on.runtime.sleep(5000),
     finish: (_, __, { error }) => ran.push(error?.code ?? "sent"),
   });
+  const tick = mutation({
+    access: "internal",
+    everyMs: 60_000,
+    run: ({ job, tx }) => tx.onCommit(() => void ticks.push(job!.id)),
+  });
   const definition = define({
     ...(Object.fromEntries(names.map((name) => [name, release])) as object),
     slow,
-    tick: mutation({
-      access: "internal",
-      everyMs: 60_000,
-      run: ({ job, tx }) => tx.onCommit(() => void ticks.push(job!.id)),
-    }),
+    ...(Object.fromEntries(tickNames.map((name) => [name, tick])) as object),
     hold: mutation({
       ...common,
       run: ({ jobs }, { afterMs, key, route, shop }) =>
@@ -310,4 +320,19 @@ test("a pause holds for all names of a function, and each of them ends it", asyn
   await finished(on, resumeJobs(on.store, "free"));
   await on.runtime.elapse(11_000);
   expect(ran).toEqual(["1 k"]);
+});
+
+test("a recurring mutation that is renamed keeps one row and its id in both versions, also after a rollback", async () => {
+  await using on = await embedded();
+  const old = await deploy(on);
+  await on.runtime.elapse(60_000);
+  const next = await deploy(on, { tickNames: ["tick", "beat"] });
+  await on.runtime.elapse(150_000);
+  await old.close();
+  await on.runtime.elapse(70_000);
+  expect([new Set([...old.ticks, ...next.ticks]).size, next.ticks.length > 0]).toEqual([1, true]);
+  await next.close();
+  const back = await deploy(on);
+  await on.runtime.elapse(60_000);
+  expect(back.ticks).toEqual([old.ticks[0]]);
 });

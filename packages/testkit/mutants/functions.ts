@@ -221,8 +221,8 @@ const ofJobs: readonly Mutant[] = [
     name: "ap-40-clock-not-followed",
     description: "A recurring job stays where a wrong clock has put it.",
     file: app("jobs/recurring.ts"),
-    search: "if (row === undefined || isAhead)",
-    replace: "if (row === undefined)",
+    search: "!(await isRenamed(tx, each)) : isAhead",
+    replace: "!(await isRenamed(tx, each)) : false",
     trial: jobTests("recurring"),
   },
   {

@@ -4,6 +4,7 @@ import type { Environment } from "../execution/environment.ts";
 import type { RoutedApp } from "../partition-routes.ts";
 import { type Schedule, scheduleOf } from "../schedule.ts";
 import { newJobId } from "./job-id.ts";
+import { withOtherNames } from "./job-keys.ts";
 import { JobLocations } from "./job-locations.ts";
 import { type JobSettings, openJobTable } from "./job-settings.ts";
 import { type Job, jobTable, recurringSlot, STATE } from "./job-table.ts";
@@ -16,6 +17,8 @@ export interface Recurring {
   /** Filled in. It is the same for all versions of the app (AP-49). */
   readonly route: string;
   readonly schedule: Schedule;
+  /** The names that only other versions have for the function. */
+  readonly foreignNames: readonly string[];
 }
 
 export function recurringOf({ defined, partitions }: RoutedApp, settings: JobSettings): Recurring[] {
@@ -24,7 +27,9 @@ export function recurringOf({ defined, partitions }: RoutedApp, settings: JobSet
     // A function that is being renamed runs only under its last name.
     if (schedule === undefined || entries.findLastIndex(([, each]) => each === definition) !== i) return [];
     const origin = { route: definition.route, args: {}, caller: name };
-    return { name, route: new JobLocations(settings, partitions).homeOf(origin).route, schedule };
+    const { route } = new JobLocations(settings, partitions).homeOf(origin);
+    const foreignNames = withOtherNames([name], settings).filter((each) => !Object.hasOwn(defined, each));
+    return { name, route, schedule, foreignNames };
   });
 }
 
@@ -53,9 +58,15 @@ export async function brokenRecurringJobs(
     const row = await jobTable(tx, each.route).get(recurringSlot(each.name));
     const isAhead =
       row && now !== undefined && hasSchedule(row, each.schedule) && isFarAhead(row, each.schedule, now);
-    if (row === undefined || isAhead) broken.push(each);
+    if (row === undefined ? !(await isRenamed(tx, each)) : isAhead) broken.push(each);
   }
   return broken;
+}
+
+/** Whether another version has given the row its own name. A second row would run each period again. */
+async function isRenamed(tx: TransactionContext, { foreignNames, route }: Recurring): Promise<boolean> {
+  const rows = await Promise.all(foreignNames.map((name) => jobTable(tx, route).get(recurringSlot(name))));
+  return rows.some((row) => row !== undefined);
 }
 
 /** It removes no row of another function, because an older version of the app may be the last to start. */
@@ -65,14 +76,13 @@ export async function addRecurringJobs(
   recurring: readonly Recurring[],
   environment: Environment,
 ): Promise<void> {
-  for (const { name, route, schedule } of recurring) {
+  for (const { foreignNames, name, route, schedule } of recurring) {
     const [table, slot, now] = [jobTable(tx, route), recurringSlot(name), environment.wallClock()];
     const waiting = waitingAfter(now, schedule);
     await openJobTable(tx, route);
     let row = await table.get(slot);
-    for (const former of Object.keys(defined).filter(
-      (each) => each !== name && defined[each] === defined[name],
-    )) {
+    const known = Object.keys(defined).filter((each) => each !== name && defined[each] === defined[name]);
+    for (const former of [...known, ...foreignNames]) {
       const renamed = await table.get(recurringSlot(former));
       if (renamed === undefined) continue;
       await table.delete(renamed.slot);
