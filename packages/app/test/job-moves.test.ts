@@ -336,3 +336,14 @@ test("a recurring mutation that is renamed keeps one row and its id in both vers
   await on.runtime.elapse(60_000);
   expect(back.ticks).toEqual([old.ticks[0]]);
 });
+
+test("a deployment is refused if a job would get the key of one that is already in its new route", async () => {
+  await using on = await embedded();
+  const old = await deploy(on, { route: "shop-{shop}" });
+  await old.hold({ shop: 1, key: "today" });
+  await old.hold({ shop: 2, key: "today", route: "all" });
+  await expect(deploy(on, { route: "all" })).rejects.toThrow("another job would have its key");
+  await old.pay({ key: "today", route: "all" });
+  await deploy(on, { route: "all" });
+  expect(await routesOf(on)).toEqual(["all"]);
+});

@@ -54,7 +54,20 @@ export async function refuseLostKeys(app: App, store: JobStore): Promise<void> {
   if (settings === before.settings || lossy.length === 0) return;
   const locations = new JobLocations(settings, new Map(partitions));
   const taken = new Set<string>();
-  for (const route of await routesWithJobs(store)) {
+  const stored = await routesWithJobs(store);
+  // The jobs that stay in a new route keep their keys.
+  for (const route of stored) {
+    if (lossy.some(([from]) => mayFillTo(from, route)) || !lossy.some(([, to]) => mayFillTo(to, route)))
+      continue;
+    for await (const jobs of pagesOfJobs(store, route)) {
+      for (const job of jobs) {
+        const home = locations.destinationOf(originOf(job)) ?? { route, tenant: undefined };
+        if (home.route === route && job.state !== STATE.failed)
+          taken.add(JSON.stringify([home, job.function, keyOf(job)]));
+      }
+    }
+  }
+  for (const route of stored) {
     const [from, to] = lossy.find(([each]) => mayFillTo(each, route)) ?? [];
     if (from === undefined) continue;
     for await (const jobs of pagesOfJobs(store, route)) {
