@@ -25,6 +25,8 @@ interface Version {
   readonly names?: readonly string[];
   readonly migrate?: "add" | "cancel";
   readonly tickNames?: readonly string[];
+  /** With it, the recurring mutation adds a job with the key "today". */
+  readonly addingTickRoute?: string;
   readonly isBroken?: boolean;
 }
 
@@ -40,6 +42,7 @@ const args = z.object({
 async function deploy(
   on: TestStore,
   {
+    addingTickRoute,
     isAuditFirst,
     isBroken,
     migrate,
@@ -80,7 +83,11 @@ async function deploy(
   const tick = mutation({
     access: "internal",
     everyMs: 60_000,
-    run: ({ job, tx }) => tx.onCommit(() => void ticks.push(job!.id)),
+    ...(addingTickRoute && { route: addingTickRoute }),
+    async run({ job, jobs, tx }) {
+      tx.onCommit(() => void ticks.push(job!.id));
+      if (addingTickRoute) await jobs.add(release, { key: "today" }, { key: "today", afterMs: HOUR_MS });
+    },
   });
   const definition = define({
     ...(Object.fromEntries(names.map((name) => [name, release])) as object),
@@ -346,4 +353,24 @@ test("a deployment is refused if a job would get the key of one that is already 
   await old.pay({ key: "today", route: "all" });
   await deploy(on, { route: "all" });
   expect(await routesOf(on)).toEqual(["all"]);
+});
+
+test("the jobs that a recurring mutation adds move with it", async () => {
+  await using on = await embedded();
+  await deploy(on, { addingTickRoute: "holds" });
+  await on.runtime.elapse(60_000);
+  await deploy(on, { addingTickRoute: "elsewhere" });
+  expect([await routesOf(on), await isStillMoving(on)]).toEqual([["elsewhere"], false]);
+});
+
+test("a recurring mutation of one shop does not replace the job of another in its partition", async () => {
+  await using on = await embedded();
+  const { hold, pay } = await deploy(on, {
+    route: "holds({shop})",
+    partitions: 1,
+    addingTickRoute: "holds(1)",
+  });
+  await hold({ shop: 2, key: "today" });
+  await on.runtime.elapse(60_000);
+  expect([await pay({ shop: 2, key: "today" }), await pay({ shop: 1, key: "today" })]).toEqual([true, true]);
 });

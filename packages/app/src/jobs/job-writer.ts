@@ -201,8 +201,12 @@ export class JobWriter implements CallJobs {
   /** Undefined for a job that has none. */
   #ownOrigin(): Origin | undefined {
     const source = this.#source;
-    if (source.kind === "job") return originOf(source.job);
-    return { route: source.route, args: Object.fromEntries(this.#ownArguments), caller: source.name };
+    if (source.kind === "call")
+      return { route: source.route, args: Object.fromEntries(this.#ownArguments), caller: source.name };
+    const { function: caller, state } = source.job;
+    // No call has added a recurring job, so its row has no origin to pass on.
+    if (state === STATE.recurring) return { route: this.#scope.app.defined[caller]!.route, args: {}, caller };
+    return originOf(source.job);
   }
 
   /**
