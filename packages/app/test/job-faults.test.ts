@@ -251,3 +251,23 @@ test("an operator retries failed jobs with their ids and keys, and cancels other
   await on.runtime.elapse(11_000);
   expect([await balances(on), charged]).toEqual([{ retried: 1 }, [ids[3], ids[3]]]);
 });
+
+test("the finish of a retried action gives other ids to its jobs for each kind of outcome", async () => {
+  await using on = await embedded();
+  const ids: string[] = [];
+  const errors = [new Error("down"), new AppError("DECLINED")];
+  const made = await startJobs(on, {
+    charge: {
+      attempts: 1,
+      run: () => Promise.reject(errors.shift()),
+      async finish({ jobs }, key, { error }): Promise<void> {
+        ids.push(await jobs.add(made.credit, error!.code, { key }));
+      },
+    },
+  });
+  await made.perform(({ jobs }) => jobs.add(made.charge, "ann"));
+  await on.runtime.elapse(1000);
+  await finished(on, retryJobs(on.store, { state: "failed" }, wallClockOf(on)));
+  await on.runtime.elapse(11_000);
+  expect([errors, new Set(ids).size]).toEqual([[], 2]);
+});

@@ -8,7 +8,7 @@ import { type AppError, CallError, isAppError } from "../errors.ts";
 import { validArguments } from "../execution/admission.ts";
 import type { Call } from "../execution/call.ts";
 import { type ActionOutcome, ATTEMPTS_DEFAULT, type EndedJob } from "../job-api.ts";
-import { errorCodeOf, refusal, resultOf } from "../reply.ts";
+import { refusal, resultOf } from "../reply.ts";
 import type { Schedule } from "../schedule.ts";
 import { attemptAction } from "./action-attempt.ts";
 import { ChildIds } from "./job-id.ts";
@@ -179,7 +179,8 @@ export class JobRun {
     return this.#runBody({
       attempt,
       changes,
-      hasFailed: (row) => errorCodeOf(reply ?? row.outcome!) !== undefined,
+      parentOf: (id) =>
+        outcome.error === undefined ? id : `${id} ${isAppError(outcome.error) ? "refused" : "failed"}`,
       settle: (row, table) => {
         outcome = outcomeOf(reply ?? row.outcome!);
         // An `AppError` that `finish` has taken, such as a declined card, is an outcome like a result.
@@ -201,13 +202,13 @@ export class JobRun {
   /** Runs a mutation or a `finish`, and then the step that its end calls for. */
   async #runBody(run: {
     readonly attempt: number;
-    /** For `finish`, which runs again with another outcome if an operator retries the action. */
-    readonly hasFailed?: (row: Job) => boolean;
+    /** Stands for the id in `finish`, which runs again with another outcome if an operator retries. */
+    readonly parentOf?: (id: string) => string;
     /** Only for a recurring job. */
     readonly schedule?: Schedule;
     /** What only this process knows, and the row has to keep if the body does not commit. */
     readonly changes?: Partial<Job>;
-    /** Changes the row in the transaction of the body. */
+    /** Changes the row in the transaction of the body. It is called before `parentOf` and `body`. */
     readonly settle: (row: Job, table: JobTable) => unknown;
     readonly body: Body;
     readonly onThrown: Failure;
@@ -232,7 +233,8 @@ export class JobRun {
         now,
         onAdded: onAdded && ((added: AddedJob) => onAdded(added, row)),
       };
-      const ids = new ChildIds(run.hasFailed?.(row) ? `${id} failed` : id, schedule && +dueAt);
+      await run.settle(row, table);
+      const ids = new ChildIds(run.parentOf?.(id) ?? id, schedule && +dueAt);
       const jobs = new JobWriter(scope, context.tx, {
         kind: "job",
         job: row,
@@ -240,7 +242,6 @@ export class JobRun {
         args: row.args ?? undefined,
         ids,
       });
-      await run.settle(row, table);
       const { tables, tx, user } = context;
       await run.body({ tables, tx, user, jobs, job: { id, attempt, dueAt: new Date(dueAt) } }, row);
       const finishing = jobs.finish();
