@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { AppError, app, type Migration } from "../src/index.ts";
 import {
+  cancelJobs,
   findJobs,
   jobSettingsOf,
   pauseJobs,
@@ -258,6 +259,16 @@ test.each<[string, Version]>([
   },
 );
 
+test("another first table is refused if a job would leave a mutation that names the former one", async () => {
+  await using on = await embedded();
+  const old = await deploy(on, { route: "holds", migrate: "add" });
+  await old.hold({ key: "stays" });
+  await expect(deploy(on, { route: "holds", isAuditFirst: true })).rejects.toThrow("would move away from");
+  expect(await old.pay({ key: "m" })).toBe(true);
+  const next = await deploy(on, { route: "holds", isAuditFirst: true });
+  expect(await next.pay({ key: "stays" })).toBe(true);
+});
+
 test("an action that is running ends where it is, and keeps its key meanwhile", async () => {
   await using on = await embedded();
   const old = await deploy(on);
@@ -303,6 +314,18 @@ describe("a failed job that is retried", () => {
     await on.runtime.elapse(1000);
     await (await deploy(on, { names: ["release", "free"] })).hold({ key: "k" });
     expect(await retry(on)).toMatchObject(refusal);
+  });
+
+  test("is found by its key, although it could not follow a change of its route", async () => {
+    await using on = await embedded();
+    const old = await deploy(on, { isBroken: true });
+    await old.hold({ key: "k", afterMs: 100 });
+    await on.runtime.elapse(1000);
+    await old.close();
+    await asFormat1(on, "holds");
+    const { pay } = await deploy(on, { route: "elsewhere" });
+    expect(await retry(on)).toEqual({ changed: 1, refused: [] });
+    expect(await pay({ key: "k" })).toBe(true);
   });
 
   test("is not refused for the job of another shop, and its key finds it", async () => {
@@ -373,4 +396,11 @@ test("a recurring mutation of one shop does not replace the job of another in it
   await hold({ shop: 2, key: "today" });
   await on.runtime.elapse(60_000);
   expect([await pay({ shop: 2, key: "today" }), await pay({ shop: 1, key: "today" })]).toEqual([true, true]);
+});
+
+test("an operator cancels the jobs of a function under all its names", async () => {
+  await using on = await embedded();
+  await (await deploy(on)).hold({ key: "former" });
+  await (await deploy(on, { names: ["release", "free"] })).hold({ key: "present" });
+  expect(await finished(on, cancelJobs(on.store, { name: "free" }))).toEqual({ changed: 2, refused: [] });
 });

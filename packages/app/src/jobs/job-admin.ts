@@ -55,10 +55,16 @@ export async function* findJobs(
   { ids, name, state }: JobFilter,
 ): AsyncGenerator<StoredJob[]> {
   const wanted = ids && new Set(ids);
+  // A function that is being renamed has jobs under both names.
+  const names = name === undefined ? [undefined] : withOtherNames([name], await jobSettingsOf(store));
   for (const route of await routesWithJobs(store)) {
-    for await (const page of pagesOfJobs(store, route, name)) {
-      const jobs = page.filter((job) => (wanted?.has(job.id) ?? true) && (state ?? job.state) === job.state);
-      if (jobs.length > 0) yield jobs.map((job) => ({ ...job, route, key: keyOf(job) }));
+    for (const each of names) {
+      for await (const page of pagesOfJobs(store, route, each)) {
+        const jobs = page.filter(
+          (job) => (wanted?.has(job.id) ?? true) && (state ?? job.state) === job.state,
+        );
+        if (jobs.length > 0) yield jobs.map((job) => ({ ...job, route, key: keyOf(job) }));
+      }
     }
   }
 }

@@ -24,6 +24,7 @@ import {
   type JobSettings,
   lookUp,
   openJobTable,
+  type Pairs,
   readState,
   type SchedulerState,
 } from "./job-settings.ts";
@@ -50,6 +51,7 @@ export async function refuseLostKeys(app: App, store: JobStore): Promise<void> {
   const before = await store.transact(async (tx) => seeded(tx, await readState(tx), app), READING);
   const named = namedRoutes(app);
   const { partitions, routes, settings } = withRoutes(before, named);
+  await refuseSeparation(before, named, store);
   const lossy = lossyRoutesOf(settings);
   if (settings === before.settings || lossy.length === 0) return;
   const locations = new JobLocations(settings, new Map(partitions));
@@ -91,6 +93,32 @@ export async function refuseLostKeys(app: App, store: JobStore): Promise<void> {
         throw new CallError("KHONSU_INVALID_OPTION", message);
       }
     }
+  }
+}
+
+/**
+ * A mutation that names the default route finds the keys of those that name none. If another table becomes
+ * the first, their jobs would move away from it, although nobody has asked for separate routes.
+ */
+async function refuseSeparation(
+  before: SchedulerState,
+  named: Pairs<string>,
+  store: JobStore,
+): Promise<void> {
+  const [from, to] = [lookUp(before.routes, DEFAULT_CALLER), lookUp(named, DEFAULT_CALLER)];
+  const [staying] =
+    named.find(([name, route]) => route === from && lookUp(before.routes, name) === from) ?? [];
+  if (from === undefined || from === to || staying === undefined) return;
+  if (!(await routesWithJobs(store)).includes(from)) return;
+  for await (const jobs of pagesOfJobs(store, from)) {
+    const leaving = jobs.find((job) => {
+      const hasKey = (keyOf(job) ?? job.id) !== job.id && job.state !== STATE.failed;
+      return hasKey && lookUp(named, originOf(job)?.caller) === to;
+    });
+    if (leaving === undefined) continue;
+    const why = `the job ${leaving.id} of ${leaving.function} would move away from ${staying}, which names ${from}`;
+    const message = `Cannot change the default route ${from} to ${to}: ${why}. Keep ${from} as the first table, or give all mutations that use its key one route`;
+    throw new CallError("KHONSU_INVALID_OPTION", message);
   }
 }
 
@@ -176,7 +204,8 @@ async function movePage(mover: Mover, jobs: readonly Job[], store: JobStore): Pr
   const movable = jobs.filter((job) => (mover.destinationOf(job)?.route ?? mover.route) !== mover.route);
   const hasStayed =
     movable.length > 0 && (await store.transact((tx) => mover.move(tx, movable), SERIALIZABLE));
-  const isSought = (job: Job) => job.state !== STATE.failed && job.state !== STATE.recurring;
+  // A failed job gets its key back if an operator retries it.
+  const isSought = (job: Job) => keyOf(job) !== undefined;
   return hasStayed || jobs.some((job) => isSought(job) && mover.destinationOf(job) === undefined);
 }
 
