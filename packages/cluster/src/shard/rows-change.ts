@@ -36,9 +36,13 @@ export function decodeRows(bytes: Uint8Array): StoredValue {
 }
 
 const REMEMBERED_BYTES_MAX = 2 ** 17;
-/** A batch of calls writes several tables in each partition of its shard, and each has a list or two. */
-const REMEMBERED_LISTS = 256;
-const ALL_REMEMBERED_BYTES_MAX = 2 ** 21;
+const LISTS_MIN = 16;
+/**
+ * More lists are kept while they are small, because a batch of calls writes several tables in each partition.
+ * Their rows take far more heap than their bytes, and cost the garbage collector time while they are kept.
+ */
+const LISTS_MAX = 256;
+const FURTHER_BYTES_MAX = 2 ** 18;
 /** The newest one is last, and is the likeliest to be needed. */
 const recent: { bytes: Uint8Array; readonly list: RowList; awaitsEntry: boolean }[] = [];
 let recentBytes = 0;
@@ -63,7 +67,7 @@ export function rememberList(bytes: Uint8Array, list: RowList, awaitsEntry = tru
   if (bytes.length > REMEMBERED_BYTES_MAX) return list;
   recentBytes += bytes.length;
   for (let count = recent.push({ bytes, list, awaitsEntry }); ; count--) {
-    if (count <= REMEMBERED_LISTS && recentBytes <= ALL_REMEMBERED_BYTES_MAX) return list;
+    if (count <= LISTS_MIN || (count <= LISTS_MAX && recentBytes <= FURTHER_BYTES_MAX)) return list;
     recentBytes -= recent.shift()!.bytes.length;
   }
 }

@@ -59,7 +59,7 @@ export interface TableStore {
   reopen(key: string, keyColumn: string, schema: Schema, layout?: PartitionLayout): TableAccess;
   /** Undefined unless the key is declared. @param layout as for `open` */
   declared(key: string, layout?: PartitionLayout): TableMetadata | undefined;
-  /** Changes the definition of a table that the step has found undeclared. The step then reads it anew. */
+  /** Changes the definition of a table that the step has found undeclared. The step reads it again. */
   declare(change: () => MaybePromise<void>): void;
   /** The result of `read` for each item. A client sends the requests of all of them at once. */
   together<I, T>(items: readonly I[], read: (item: I) => T): T[];
