@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { AppError, type AppStore } from "../src/index.ts";
 import { cancelJobs, pauseJobs, resumeJobs, retryJobs } from "../src/jobs/job-admin.ts";
 import { ChildIds } from "../src/jobs/job-id.ts";
+import { readState } from "../src/jobs/job-settings.ts";
 import { jobTable } from "../src/jobs/job-table.ts";
 import { balances, type Context, finished, type JobBodies, startJobs, storedJobs } from "./job-app.ts";
 import { embedded, STORES, type TestStore, wallClockOf } from "./stores.ts";
@@ -165,7 +166,55 @@ test("so does a finish that ends the process", async () => {
   }));
   await perform(({ jobs }) => jobs.add(charge, "ann", { afterMs: 100 }));
   await elapse(1500);
-  expect([state.crashes, await storedJobs(on)]).toMatchObject([12, [{ state: "failed" }]]);
+  expect([state.crashes, await storedJobs(on)]).toMatchObject([11, [{ state: "failed" }]]);
+});
+
+test("an action that ends the process uses its attempts, and the actions beside it lose none", async () => {
+  await using on = await embedded();
+  const [outcomes, thrown] = [new Map<string, unknown>(), new Set<string>()];
+  const { charge, elapse, perform, state } = await supervised(on, (crash) => ({
+    charge: {
+      attempts: 2,
+      timeoutMs: 1000,
+      async run({ job }, name) {
+        await on.runtime.sleep(name === "bad" ? 100 : 200);
+        if (name === "bad") return crash();
+        // The first attempt is interrupted, and the service fails once more.
+        if (job.attempt === 2 && thrown.add(name)) throw new Error("The service is busy");
+      },
+      finish: (_, name, { error }) => void outcomes.set(name, error?.code),
+    },
+  }));
+  await perform(({ jobs }) => times(6, (i) => jobs.add(charge, i === 3 ? "bad" : `${i}`, { afterMs: 100 })));
+  await elapse(60);
+  expect([state.crashes, thrown.size]).toEqual([3, 5]);
+  expect([...outcomes].filter(([, code]) => code !== undefined)).toEqual([["bad", "KHONSU_IN_DOUBT"]]);
+  expect(outcomes.size).toBe(6);
+});
+
+test("an interrupted action with one attempt is not called again", async () => {
+  await using on = await embedded();
+  const { charge, elapse, perform, state } = await supervised(on, (crash) => ({
+    charge: { attempts: 1, timeoutMs: 100, run: crash },
+  }));
+  await perform(({ jobs }) => jobs.add(charge, "ann", { afterMs: 100 }));
+  await elapse(60);
+  expect([state.crashes, await storedJobs(on)]).toMatchObject([1, [{ state: "failed" }]]);
+});
+
+test("an end of the process counts against the action that runs singly, and not against a slow one", async () => {
+  await using on = await embedded();
+  const { charge, elapse, notify, perform, state } = await supervised(on, (crash) => ({
+    // The actions are interrupted together, and the slow one is then still running beside the other.
+    charge: { attempts: 2, timeoutMs: 32_000, run: () => on.runtime.sleep(100).then(crash) },
+    notify: () => on.runtime.sleep(20_000),
+  }));
+  await perform(({ jobs }) =>
+    times(2, (i) => jobs.add(i === 0 ? charge : notify, i === 0 ? "a" : undefined)),
+  );
+  await elapse(300);
+  const { stuckRuns } = await finished(on, on.store.transact(readState));
+  expect([state.crashes, stuckRuns.map(([name]) => name)]).toEqual([3, ["charge"]]);
 });
 
 test("a backlog is claimed in few commits", async () => {

@@ -282,6 +282,22 @@ const ofJobs: readonly Mutant[] = [
     trial: jobTests("job-faults"),
   },
   {
+    name: "ap-52-actions-return-together",
+    description: "An action does not mark its row while it runs, so nobody notices its interruption.",
+    file: app("jobs/job-run.ts"),
+    search: "RUN.singly : RUN.together",
+    replace: "RUN.singly : null",
+    trial: jobTests("job-faults"),
+  },
+  {
+    name: "ap-52-slow-action-blamed",
+    description: "A single run keeps its mark while others run beside it.",
+    file: app("jobs/job-runner.ts"),
+    search: "overlap: single?.overlap",
+    replace: "overlap: undefined",
+    trial: jobTests("job-faults"),
+  },
+  {
     name: "ap-53-queued-jobs-run",
     description: "The queued jobs of a stuck function still run.",
     file: app("jobs/stuck-jobs.ts"),

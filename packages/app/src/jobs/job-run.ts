@@ -17,11 +17,14 @@ import type { JobSteps, StepContext, StepEnd } from "./job-steps.ts";
 import {
   type DueJob,
   failedSlot,
+  isInRun,
   isUnchanged,
   type Job,
   type JobTable,
   NO_RUNNER,
+  RUN,
   STATE,
+  wasInterrupted,
 } from "./job-table.ts";
 import { type AddedJob, JobWriter } from "./job-writer.ts";
 import { periodOf, recurringOf, waitingAfter } from "./recurring.ts";
@@ -52,6 +55,8 @@ export interface JobControl {
   readonly now: () => number;
   readonly onAdded: ((job: AddedJob, parent: Job) => void) | undefined;
   readonly onEnd: ((end: RunEnd) => void) | undefined;
+  /** Only for a single run. Resolves when the next single run may start beside it. */
+  readonly overlap: Promise<void> | undefined;
   /** Aborted when the runner closes. */
   readonly signal: () => AbortSignal;
   /** Waits before the store is tried again. Resolves with false if it is not to be tried again. */
@@ -62,10 +67,18 @@ type Body = (context: MutationContext<TableTypes, "internal">, row: Job) => unkn
 type Failure = (error: unknown) => Promise<StepEnd>;
 
 /** Whether the next step runs a mutation or a `finish`, which unlike `run` has no lease (AP-52). */
-export function beginsWithBody(definition: AppFunction | undefined, { attempt, state }: DueJob): boolean {
+export function beginsWithBody(definition: AppFunction | undefined, job: DueJob): boolean {
+  const { attempt, state } = job;
   if (definition?.kind !== "action")
     return definition !== undefined && (state === STATE.pending || state === STATE.recurring);
-  return state === STATE.finishing || (state === STATE.started && attempt >= attemptsOf(definition));
+  if (state !== STATE.started) return state === STATE.finishing;
+  return !isInRun(job) && attempt >= runsOf(definition, job);
+}
+
+/** Whether the next step runs code of the app that has been interrupted before. */
+export function runsSingly(definition: AppFunction | undefined, job: DueJob): boolean {
+  if (!wasInterrupted(job) || isInRun(job)) return false;
+  return beginsWithBody(definition, job) || (definition?.kind === "action" && job.state !== STATE.failed);
 }
 
 export class JobRun {
@@ -101,6 +114,7 @@ export class JobRun {
       if (state === STATE.recurring && recurring?.route === this.#route)
         return this.#runRecurring(definition, recurring.schedule);
     } else if (definition?.kind === "action" && state !== STATE.recurring) {
+      if (isInRun(this.#job)) return this.#noteInterruption();
       if (!beginsWithBody(definition, this.#job)) return this.#runAction(definition);
       return this.#finish(definition, state === STATE.finishing ? undefined : LOST_ATTEMPT);
     }
@@ -154,20 +168,27 @@ export class JobRun {
       state: STATE.started,
       attempt,
       postponedAt: null,
-      runner: null,
+      runner: wasInterrupted(row) ? RUN.singly : RUN.together,
     }));
     if (leased.kind !== "taken") return leased;
     const { environment } = this.#steps;
-    const end = await attemptAction(
-      definition,
-      this.#job as Job,
-      this.#control.signal(),
-      environment,
-      mayRun,
-    );
+    const ending = attemptAction(definition, this.#job as Job, this.#control.signal(), environment, mayRun);
+    const { overlap } = this.#control;
+    // Once other suspects run beside it, an end of the process no longer points to this action.
+    if (overlap !== undefined && (await Promise.race([ending.then(() => false), overlap.then(() => true)])))
+      await this.#commit(({ slot }, table) => table.update(slot, { runner: NO_RUNNER }));
+    const end = await ending;
     if (end === undefined) return this.#giveWay({ state: before.state, attempt: before.attempt });
-    if (end.isFinal || attempt >= attemptsOf(definition)) return this.#finish(definition, end.reply);
+    if (end.isFinal || attempt >= runsOf(definition, before)) return this.#finish(definition, end.reply);
     return this.#countFailure(end.error, { attempt }, Number.POSITIVE_INFINITY);
+  }
+
+  /** AP-52: the lease of an action has ended, and its runner has stored no end of the attempt. */
+  async #noteInterruption(): Promise<StepEnd> {
+    const { function: name, runner } = this.#job;
+    const end = await this.#commit(({ slot }, table) => table.update(slot, { runner: NO_RUNNER }));
+    if (end.kind === "taken" && runner === RUN.singly) this.#steps.stuck.add(name);
+    return end;
   }
 
   /** AP-42. @param reply undefined if the row has it */
@@ -216,7 +237,9 @@ export class JobRun {
   }): Promise<StepEnd> {
     const { attempt, changes = {}, onThrown, schedule } = run;
     const mayRun = this.#steps.stuck.permit(this.#job.function);
-    const begun = this.#job.runner === null ? undefined : await this.#beginSingly(onThrown);
+    // A `finish` right after its `run` has the lease of that one.
+    const needsLease = wasInterrupted(this.#job) && !isInRun(this.#job);
+    const begun = needsLease ? await this.#beginSingly(onThrown) : undefined;
     if (begun !== undefined) return begun;
     const { id } = this.#job;
     const { now, onAdded } = this.#control;
@@ -320,7 +343,7 @@ export class JobRun {
 
   /** The row with a later due time. It remembers its first one, and whether it has to run singly. */
   #postponed(row: Job, milliseconds: number): Job {
-    const [scheduledAt, runner] = [row.scheduledAt ?? row.dueAt, row.runner === null ? null : NO_RUNNER];
+    const [scheduledAt, runner] = [row.scheduledAt ?? row.dueAt, wasInterrupted(row) ? NO_RUNNER : null];
     return { ...row, dueAt: new Date(this.#control.now() + milliseconds), scheduledAt, runner };
   }
 
@@ -369,6 +392,12 @@ export class JobRun {
 
 function attemptsOf({ attempts = ATTEMPTS_DEFAULT }: AppFunction): number {
   return attempts;
+}
+
+/** The first interruption may be another job's fault, so it costs no attempt. One attempt stays one, though. */
+function runsOf(definition: AppFunction, job: DueJob): number {
+  const attempts = attemptsOf(definition);
+  return attempts > 1 && wasInterrupted(job) ? attempts + 1 : attempts;
 }
 
 function outcomeOf(reply: string): ActionOutcome<unknown> {

@@ -11,7 +11,7 @@ import { CLOSING_MS } from "./action-attempt.ts";
 import { type DueJobs, readDueJobs } from "./due-jobs.ts";
 import { CLAIM_JOBS_MAX, JobClaims } from "./job-claims.ts";
 import { newJobId } from "./job-id.ts";
-import { beginsWithBody, type JobControl, JobRun } from "./job-run.ts";
+import { beginsWithBody, type JobControl, JobRun, runsSingly } from "./job-run.ts";
 import {
   isMoving,
   type JobSettings,
@@ -281,7 +281,7 @@ export class JobRunner {
     for (const [name, { hasMore, jobs: read }] of byFunction) {
       const jobs = read.length > 0 ? read : this.#claims.nextOf(route, name, this.#roomOf(route, name));
       const [slots, definition] = [this.#slotsOf(name), this.steps.functionOf(name)];
-      const isSingle = (job: DueJob) => job.runner !== null && beginsWithBody(definition, job);
+      const isSingle = (job: DueJob) => runsSingly(definition, job);
       const isClaimed = (job: DueJob) => !manual && job.runner === null && beginsWithBody(definition, job);
       const fresh = jobs.filter(({ id }) => !this.#running.has(`${id} ${route}`) && !manual?.skipped.has(id));
       const single = this.#single === undefined ? fresh.find(isSingle) : undefined;
@@ -292,10 +292,8 @@ export class JobRunner {
         waiting: fresh.filter(isClaimed),
         starting: starting.filter(isClaimed),
       });
-      for (const job of starting) {
-        const frees = [slots.take(name), ...(job === single ? [this.#beginSingle(job)] : [])];
-        void this.#run(route, job, settings, isClaimed(job) ? claimed : undefined, frees);
-      }
+      for (const job of starting)
+        void this.#run(route, job, settings, isClaimed(job) ? claimed : undefined, job === single);
       // The route has had its turn.
       if (jobs.length > 0) this.#stopWaiting(name, route);
       if (ready.length < fresh.length) this.#waitingSingly.add(route);
@@ -306,16 +304,21 @@ export class JobRunner {
     if (nextAt < Number.POSITIVE_INFINITY) this.expect(route, nextAt);
   }
 
-  /** The returned function lets the next one start. */
-  #beginSingle(job: DueJob): () => void {
+  /** `end` lets the next one start. If that takes too long, `overlap` resolves and the next starts anyway. */
+  #beginSingle(job: DueJob): { readonly overlap: Promise<void>; readonly end: () => void } {
+    let resolve: () => void;
+    const overlap = new Promise<void>((each) => {
+      resolve = each;
+    });
     const end = (): void => {
       cancel();
+      resolve();
       if (this.#single === job) this.#single = undefined;
       this.#continueSoon();
     };
     const cancel = this.steps.environment.runtime.schedule(SINGLE_MS, end);
     this.#single = job;
-    return end;
+    return { overlap, end };
   }
 
   #stopWaiting(name: string, route: string): void {
@@ -329,8 +332,10 @@ export class JobRunner {
     job: DueJob,
     settings: JobSettings,
     claimed: Promise<boolean> | undefined,
-    frees: readonly (() => void)[],
+    isSingle: boolean,
   ): Promise<void> {
+    const free = this.#slotsOf(job.function).take(job.function);
+    const single = isSingle ? this.#beginSingle(job) : undefined;
     const key = `${job.id} ${route}`;
     const { now, onAdded, onEnd, runner } = this.#control;
     const signal = () => this.#signalOf(key);
@@ -344,11 +349,13 @@ export class JobRunner {
         onAdded,
         onEnd,
         settings,
+        overlap: single?.overlap,
         signal,
         pause,
       }).run();
     this.#running.delete(key);
-    for (const free of frees) free();
+    free();
+    single?.end();
     this.read(route);
   }
 

@@ -54,6 +54,18 @@ export const STATE = {
 /** The `runner` of a job that has to run singly, while it does not run (AP-52). */
 export const NO_RUNNER = "";
 
+/** The `runner` of an action during its `run`. If the lease ends with one of these, it was interrupted. */
+export const RUN = { together: "run", singly: "single run" } as const;
+
+export function isInRun({ runner, state }: DueJob): boolean {
+  return state === STATE.started && (runner === RUN.together || runner === RUN.singly);
+}
+
+/** Whether the job has been interrupted, and so has to run singly. */
+export function wasInterrupted({ runner }: DueJob): boolean {
+  return runner !== null && runner !== RUN.together;
+}
+
 /** The number is that of the oldest format whose readers can use the table. */
 const NAME = "khonsu.jobs.v1";
 
@@ -152,6 +164,7 @@ export const NO_JOB = { function: "", id: "", state: "", dueAt: new Date(0), att
 
 /** AP-38: whether no other transaction has taken a step of the job since the runner saw it. */
 export function isUnchanged(row: Job | undefined, { attempt, dueAt, id, runner, state }: DueJob): row is Job {
-  if (row?.runner !== runner) return false;
+  // A long single run clears its mark, and may not learn whether that has committed.
+  if (row?.runner !== runner && !(runner === RUN.singly && row?.runner === NO_RUNNER)) return false;
   return row?.id === id && row.state === state && row.attempt === attempt && +row.dueAt === +dueAt;
 }

@@ -204,7 +204,8 @@ export class JobClients {
 
   readonly #onAttempt = ({ key, target }: Order, { attempt, id }: { id: string; attempt: number }): void => {
     const known = this.#attempts.get(key) ?? { id, numbers: new Set<number>() };
-    const isRight = known.id === id && !known.numbers.has(attempt) && attempt <= (target === "pay" ? 3 : 1);
+    // AP-52: "pay" has three attempts, and a further one if it is interrupted.
+    const isRight = known.id === id && !known.numbers.has(attempt) && attempt <= (target === "pay" ? 4 : 1);
     this.#cluster.observe(() =>
       ensure(isRight, "AP-41", () => `attempt ${attempt} of ${key} has the id ${id}`),
     );
