@@ -3,6 +3,9 @@ import { tableOfKey } from "./partition-key.ts";
 /** The table with the marks of sequences, which are no part of the transactions that use them. @internal */
 export const SEQUENCES = "khonsu.sequences.v1";
 
+/** The name in the reserved keys under which partitions keep their ranges of sequences. @internal */
+export const RANGES = "khonsu.ranges.v1";
+
 const SYSTEM_TABLE = /(?:^|\/)khonsu\.[a-z]+\.v\d+$/;
 
 /**

@@ -87,6 +87,7 @@ export {
 } from "./row-codec/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export type { CascadeCount } from "./rules/cascade-counts.ts";
+export type { OwnCommit } from "./rules/counter.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
 export { LargestValues } from "./rules/largest-values.ts";
@@ -94,10 +95,10 @@ export { needsRules } from "./rules/needs-rules.ts";
 export { CheckedBatches } from "./rules/references.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
 export { carryMarks, restoreMarks } from "./rules/sequence-marks.ts";
-export { type OwnCommit, Sequences } from "./rules/sequences.ts";
+export { Sequences } from "./rules/sequences.ts";
 export { TransactionRules } from "./rules/transaction-rules.ts";
 export { TransactionSequences } from "./rules/transaction-sequences.ts";
-export { SEQUENCES } from "./system-tables.ts";
+export { RANGES, SEQUENCES } from "./system-tables.ts";
 export {
   decodeTableChange,
   type EncodedChange,

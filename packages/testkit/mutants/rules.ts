@@ -1,4 +1,4 @@
-// Bugs in defaults, references and checks (TB-19 to TB-30 in docs/internals/spec/tables.md).
+// Bugs in defaults, references and checks (TB-19 to TB-32 in docs/internals/spec/tables.md).
 
 import { type Mutant, type MutantSuite, testTrial } from "../src/mutants/mutant.ts";
 
@@ -8,6 +8,7 @@ const shardTrial = testTrial("cluster", "src/shard/tables/rule-guards.test.ts");
 const clusterTrial = (name: string) =>
   testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", name);
 const simulatedTrial = testTrial("cluster", "test/simulated/rules.slow.test.ts");
+const rangesTrial = testTrial("cluster", "test/simulated/sequence-ranges.test.ts");
 
 const mutants: readonly Mutant[] = [
   {
@@ -136,6 +137,22 @@ const mutants: readonly Mutant[] = [
     file: core("rules/transaction-sequences.ts"),
     search: "this.#removed.set(filler, table.name);",
     replace: "",
+  },
+  {
+    name: "tb-31-no-range-in-advance",
+    trial: rangesTrial,
+    description: "A partition takes a range only once it has no value left.",
+    file: core("rules/partition-ranges.ts"),
+    search: "if (valuesLeft(own) < size / 2)",
+    replace: "if (size < 0)",
+  },
+  {
+    name: "tb-32-owner-not-raised",
+    trial: rangesTrial,
+    description: "An explicit value raises only the ranges that its writer happens to know.",
+    file: core("rules/partition-ranges.ts"),
+    search: "if (!this.areKnown(spans)) {",
+    replace: "if (spans.length < 0) {",
   },
   {
     name: "tb-30-leader-marks-nothing",

@@ -7,7 +7,9 @@ import {
   isPartitionKey,
   PARTITION_PREFIX,
   PARTITIONS_END,
+  RANGES,
   type TableSummary,
+  tableOfKey,
 } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
@@ -83,10 +85,19 @@ export const ALL_STORED = [
   { from: PARTITIONS_END },
 ] as const;
 
+/**
+ * TB-32: a restored range could serve values that its partition has served since the backup. The marks of the
+ * tables are above all ranges, so nothing is lost without them.
+ */
+export function isRestorable(key: string): boolean {
+  return !isPartitionKey(key) || tableOfKey(key) !== RANGES;
+}
+
 /** @internal All keys as they are stored, in order. A partitioned table is never in memory as a whole. */
 export async function* keysToBackUp(tx: TransactionContext): AsyncGenerator<readonly [string, RecordBatch]> {
   for (const range of ALL_STORED)
-    for await (const [key, rows] of internalsOf(tx).scanStored!(range)) yield [key, rows];
+    for await (const [key, rows] of internalsOf(tx).scanStored!(range))
+      if (isRestorable(key)) yield [key, rows];
 }
 
 /**

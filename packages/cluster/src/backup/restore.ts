@@ -20,12 +20,13 @@ import {
 } from "@khonsu/core/tables";
 import { ClusterError } from "../errors.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
-import { ALL_STORED, type BackupManifest, type BackupProgress } from "./backup-frames.ts";
+import { ALL_STORED, type BackupManifest, type BackupProgress, isRestorable } from "./backup-frames.ts";
 import {
   type BackupValue,
   groupForRestore,
   readValues,
   type SmallValue,
+  skipValue,
   wholeValue,
 } from "./backup-values.ts";
 import { jobTablesLast } from "./job-tables-last.ts";
@@ -130,7 +131,7 @@ async function assertEmpty(session: ClusterSession): Promise<void> {
   const found = await session.transact(
     async (tx) => {
       for (const range of ALL_STORED)
-        for await (const [key] of tx.scanStored({ ...range, limit: 1 })) return tableOfKey(key);
+        for await (const [key] of tx.scanStored(range)) if (isRestorable(key)) return tableOfKey(key);
       return undefined;
     },
     { readOnly: true },
@@ -179,7 +180,7 @@ export async function restoreValues(
     isRestore: true,
   });
   const { plan } = target;
-  for await (const part of groupForRestore(markersFirst(values, plan), target.keysMax)) {
+  for await (const part of groupForRestore(markersFirst(restorable(values), plan), target.keysMax)) {
     const isDone = target.isNextPartDone?.() === true;
     for (const { key, definition } of [part].flat()) if (definition !== undefined) declared.add(key);
     if (Array.isArray(part)) {
@@ -231,6 +232,14 @@ export async function restoreValues(
       .finally(() => staged?.drop());
   }
   return declared;
+}
+
+/** The backup of a stopped node has all its keys, and so has one that an earlier release has made. */
+async function* restorable(values: AsyncIterable<BackupValue>): AsyncGenerator<BackupValue, void, undefined> {
+  for await (const value of values) {
+    if (isRestorable(value.key)) yield value;
+    else await skipValue(value);
+  }
 }
 
 /** The value itself, or the partitions that are written in its place. */

@@ -2,8 +2,8 @@
  * The reads of a transaction by shard, for certification and validation. A key that is read again has the
  * same value.
  */
-import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
-import { SEQUENCES } from "@khonsu/core/tables";
+import { type CommitTimestamp, contains, type KeyRange, prefixRange } from "@khonsu/core/isolation";
+import { PARTITION_PREFIX, RANGES, SEQUENCES } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
 import type { KeyTable } from "../placement/placement.ts";
 import type { ReadEntry } from "../shard/read.ts";
@@ -183,9 +183,18 @@ export class ReadLog {
  * with its own reservation, and do so in each attempt if it creates the sequence.
  */
 export function withoutMarks(range: KeyRange): KeyRange[] {
-  if (!contains(range, SEQUENCES)) return [range];
-  const below = { low: range.low, high: SEQUENCES, isHighIncluded: false };
-  const above = { ...range, low: `${SEQUENCES}\u0000` };
+  return without(range, SEQUENCES, `${SEQUENCES}\u0000`).flatMap((rest) =>
+    without(rest, OF_RANGES.low, OF_RANGES.high!),
+  );
+}
+
+const OF_RANGES = prefixRange(`${PARTITION_PREFIX}${RANGES}\u0000`);
+
+/** The parts of a range that are below `from`, and from `to` on. */
+function without(range: KeyRange, from: string, to: string): KeyRange[] {
+  if (!contains(range, from) && !(from <= range.low && range.low < to)) return [range];
+  const below = { low: range.low, high: from, isHighIncluded: false };
+  const above = { ...range, low: to };
   // A node refuses an empty range that is not in its shard.
   return [below, above].filter((each) => contains(each, each.low));
 }

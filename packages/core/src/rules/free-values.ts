@@ -53,8 +53,10 @@ export function* drawFree(
   const runs = store.sequences.areAllKnown(filler) ? [] : runsOf(store, table, filler, rows);
   // As an insert does, a few rows run again if another commit takes a value first. A load is not repeated.
   const isGuarded = rows !== undefined && count <= ROW_WRITES_MAX && runs.length < RANGES_MAX;
+  const [row] = rows?.() ?? [];
   for (;;) {
-    const first = withinRange(table, filler, yield* wait(store.sequences.draw(store, table, filler, count)));
+    const drawn = yield* wait(store.sequences.draw(store, table, filler, count, row));
+    const first = withinRange(table, filler, drawn);
     const last = withinRange(table, filler, first + count - 1);
     const areTaken = yield* each(runs, ({ index, prefix }) => {
       const low = { values: [...prefix, first], isAfter: false };
@@ -63,18 +65,23 @@ export function* drawFree(
       return store.hasRowIn(table, index, query, isGuarded);
     });
     if (!areTaken.includes(true)) return first;
-    yield* skipRuns(store, table, filler, runs);
+    yield* skipRuns(store, table, filler, runs, row);
   }
 }
 
-/** Makes the sequence continue above the stored values with which these rows could collide. */
+/**
+ * Makes the sequence continue above the stored values with which these rows could collide.
+ *
+ * @param row the one for which the values were drawn
+ */
 export function skipTaken(
   store: RuleStore,
   table: RuledTable,
   filler: SequenceFiller,
   rows: NewRows,
+  row: Cells | undefined,
 ): Flow<void> {
-  return skipRuns(store, table, filler, runsOf(store, table, filler, rows));
+  return skipRuns(store, table, filler, runsOf(store, table, filler, rows), row);
 }
 
 function* skipRuns(
@@ -82,10 +89,11 @@ function* skipRuns(
   table: RuledTable,
   filler: SequenceFiller,
   runs: readonly Run[],
+  row: Cells | undefined,
 ): Flow<void> {
   for (const { index, prefix } of runs) {
     const largest = yield* largestAfter(store, table, filler, index, prefix);
-    if (largest !== undefined) store.sequences.skipTo(filler, largest + 1);
+    if (largest !== undefined) store.sequences.skipTo(store, table, filler, largest + 1, row);
   }
 }
 

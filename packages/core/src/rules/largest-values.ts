@@ -7,9 +7,10 @@ import { cellsOf } from "../engine/table-reader.ts";
 import { type Bound, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import type { SortValue } from "../table/sort-value.ts";
+import type { Sequence } from "./counter.ts";
 import { type RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
 import type { IndexPart, RuledTable, SequenceFiller } from "./ruled-table.ts";
-import type { Sequence } from "./sequences.ts";
+import { ValueSpans } from "./value-spans.ts";
 
 /** A client that searches a table holds this many of its rows at a time. */
 const PAGE_ROWS = 1024;
@@ -44,22 +45,33 @@ export function largestIn(
   return largest;
 }
 
-/** The largest values in the batches of an upload, which no transaction sees. @internal */
+/** The explicit values in the batches of an upload, which no transaction sees. @internal */
 export class LargestValues {
   readonly #table: RuledTable;
-  readonly #values: (number | undefined)[] = [];
+  readonly #values: readonly ValueSpans[];
 
   constructor(table: RuledTable) {
     this.#table = table;
+    this.#values = table.sequences.map(() => new ValueSpans());
   }
 
   add(rows: RecordBatch): void {
-    for (const [i, filler] of this.#table.sequences.entries())
-      this.#values[i] = larger(this.#values[i], largestIn(rows, filler));
+    for (const [i, filler] of this.#table.sequences.entries()) {
+      const values = this.#values[i]!;
+      const hasRanges = filler.sequence.partitions > 0;
+      const largest = largestIn(
+        rows,
+        filler,
+        undefined,
+        hasRanges ? (value) => values.add(value) : undefined,
+      );
+      if (largest !== undefined) values.add(largest);
+    }
   }
 
   noteIn(sequences: SequenceUse): void {
-    for (const [i, filler] of this.#table.sequences.entries()) sequences.note(filler, this.#values[i]);
+    for (const [i, filler] of this.#table.sequences.entries())
+      for (const span of this.#values[i]!.list()) sequences.noteSpan(filler, span);
   }
 }
 

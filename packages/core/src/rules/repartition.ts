@@ -14,6 +14,7 @@ import {
 } from "../row-codec/partitioning.ts";
 import { type AlterOptions, definitionRefusal } from "../table/table-change.ts";
 import { guardedRows, type RuleStore } from "./rule-store.ts";
+import { RuledTable } from "./ruled-table.ts";
 
 /**
  * Rewrites all rows of a declared table, unless it has that partitioning.
@@ -35,6 +36,8 @@ export function* repartition(
   const rows = isNew ? emptyBatchOf(schema) : concatWidening([...(yield* guardedRows(store, name))]);
   const next = partitioning === undefined ? others : { ...others, partitioning };
   yield* wait(store.replaceTable(name, rows, next, { onConflict: "fail" }));
+  // The table may have had these partitions before.
+  if (!isNew) yield* wait(store.sequences.retireRanges(RuledTable.of(name, schema, next)));
 }
 
 /** Writers wait for a conversion, and a cluster holds them back for at most 30 s (TX-56). */

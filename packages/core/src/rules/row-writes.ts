@@ -79,7 +79,7 @@ function* addAfterDrawing(row: NewRow, fillers: readonly SequenceFiller[]): Flow
 
 function drawAndAdd(row: NewRow): MaybePromise<Cells> {
   const { store, table } = row.write;
-  const drawn = row.inKey && store.sequences.draw(store, table, row.inKey, 1);
+  const drawn = row.inKey && store.sequences.draw(store, table, row.inKey, 1, row.cells);
   return drawn instanceof Promise ? drawn.then(addWith.bind(undefined, row)) : addWith(row, drawn);
 }
 
@@ -112,7 +112,7 @@ function endAdding(row: NewRow, isAdded: boolean): MaybePromise<Cells> {
 }
 
 function* addAboveTaken(row: NewRow, inKey: SequenceFiller): Flow<Cells> {
-  yield* skipTaken(row.write.store, row.write.table, inKey, () => [row.cells]);
+  yield* skipTaken(row.write.store, row.write.table, inKey, () => [row.cells], row.cells);
   return yield* wait(drawAndAdd(row));
 }
 

@@ -9,19 +9,40 @@ import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-pol
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
 import { RuledTable, type SequenceFiller } from "./ruled-table.ts";
+import type { Span } from "./value-spans.ts";
 
 /** The sequences as one transaction uses them. @internal */
 export interface SequenceUse {
-  /** The first of `count` consecutive values. */
-  draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number>;
-  /** No smaller value is drawn. */
-  skipTo(filler: SequenceFiller, least: number): void;
+  /**
+   * The first of `count` consecutive values.
+   *
+   * @param row one that gets a value, if any is known. Its partition serves them (TB-31).
+   */
+  draw(
+    store: RuleStore,
+    table: RuledTable,
+    filler: SequenceFiller,
+    count: number,
+    row: Cells | undefined,
+  ): MaybePromise<number>;
+  /** No smaller value is drawn for such a row. */
+  skipTo(
+    store: RuleStore,
+    table: RuledTable,
+    filler: SequenceFiller,
+    least: number,
+    row: Cells | undefined,
+  ): void;
   /** Takes note of a value that the transaction writes. */
   note(filler: SequenceFiller, cell: Cells[number]): void;
+  /** Takes note of values in rows that the transaction does not see. */
+  noteSpan(filler: SequenceFiller, span: Span): void;
   /** @param old the row before, whose values are not explicit */
   noteChange(table: RuledTable, now: Cells, old: Cells): void;
   /** @param oldOf as `old` of `noteChange` */
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void;
+  /** Like `noteRows`, for one sequence. */
+  noteColumn(filler: SequenceFiller, rows: RecordBatch): void;
   /** Call it once the table has only rows of the transaction, and their values were noted or drawn. */
   noteAllKnown(store: RuleStore, filler: SequenceFiller): void;
   /** If so, no value that is drawn can be taken. */
@@ -30,6 +51,8 @@ export interface SequenceUse {
   noteRemoval(table: RuledTable): void;
   /** Call it if the transaction may change stored rows and keeps their keys. */
   noteOverwrite(table: RuledTable): void;
+  /** Call it if the table has rows whose values the ranges of its partitions were not told (TB-32). */
+  retireRanges(table: RuledTable): MaybePromise<void>;
   /** Call it before the commit, while the committed tables still have the rows that it removes. */
   raiseMarks(store: RuleStore): MaybePromise<void>;
 }

@@ -23,9 +23,9 @@ import type { TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
 import { definitionRefusal, SQL_HIDDEN } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
+import type { Sequence } from "./counter.ts";
 import { generatorOf } from "./generated-values.ts";
 import { isRaisedFromStart } from "./sequence-marks.ts";
-import type { Sequence } from "./sequences.ts";
 
 /** The default of a column. */
 export type Filler = ValueFiller | SequenceFiller;
@@ -77,6 +77,9 @@ interface TypeDefaults {
   readonly mayOmit: readonly boolean[];
   readonly hasKeyDefault: boolean;
 }
+
+/** A sequence with fewer values, such as one of 16 bits, has too few for the ranges of partitions. */
+const RANGED_VALUES_MIN = 2 ** 24;
 
 /** Few tables share a definition, so `last` usually saves the second lookup. */
 const known = new WeakMap<TableDefinition, { last: RuledTable; byName: Map<string, RuledTable> }>();
@@ -330,11 +333,28 @@ export class RuledTable {
       column,
       cellType: cellTypeOf(type),
       isConstant: false,
-      sequence: { id, start, last },
+      sequence: {
+        id,
+        start,
+        last,
+        partitions: last - start < RANGED_VALUES_MIN ? 0 : this.#rangedPartitions,
+      },
       isRaised: isRaisedFromStart(id),
       inIndexes,
       isOnlyInKey: unique.length === 1 && unique[0]!.index === 0,
     };
+  }
+
+  /**
+   * TB-31: ranges help only if the partition of a row is known before its values are drawn. Any other insert
+   * needs a shard that it cannot choose, or all of them.
+   */
+  get #rangedPartitions(): number {
+    const { by = [], count = 0 } = this.definition.partitioning ?? {};
+    const isDrawn = this.rules.defaults.some(
+      ({ column, kind }) => kind === "sequence" && by.includes(column),
+    );
+    return by.length === 0 || isDrawn ? 0 : count;
   }
 
   #refuseDefault(by: ColumnDefault): never {

@@ -9,7 +9,7 @@ import { SEQUENCES } from "../system-tables.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 
-const SequenceMark = rowType({ id: new Utf8(), next: new Float64() }, { key: "id" });
+export const SequenceMark = rowType({ id: new Utf8(), next: new Float64() }, { key: "id" });
 
 /**
  * Ends the id of a sequence that has been told every value of its column, or was set on purpose. Any other
@@ -46,12 +46,15 @@ export interface Reservation extends Block {
   readonly hasSkipped: boolean;
 }
 
+/** The number of values to reserve, given the first one. */
+export type SizeAt = (next: number, hasSkipped: boolean) => number;
+
 /** Raises a mark to at least `least`, and then reserves as many values as `sizeAt` asks for. */
 export function advanceMark(
   tx: TransactionContext,
   id: string,
   least: number,
-  sizeAt: (next: number, hasSkipped: boolean) => number = () => 0,
+  sizeAt: SizeAt = () => 0,
 ): MaybePromise<Reservation> {
   const marks = tx.table(SEQUENCES, SequenceMark, { onConflict: "fail" });
   return andThen(marks.get(id), (mark) => {

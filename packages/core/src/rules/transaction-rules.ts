@@ -239,8 +239,9 @@ export class TransactionRules {
     return this.#withDefault(name, column, (table, filler) => {
       if (filler.sequence === undefined) return undefined;
       const largest = largestIn(rows, filler);
-      if (largest !== undefined) this.store.sequences.skipTo(filler, largest + 1);
-      return skipTaken(this.store, table, filler, () => cellsOfRows(table, rows));
+      if (largest !== undefined)
+        this.store.sequences.skipTo(this.store, table, filler, largest + 1, undefined);
+      return skipTaken(this.store, table, filler, () => cellsOfRows(table, rows), undefined);
     });
   }
 

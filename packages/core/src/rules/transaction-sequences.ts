@@ -1,19 +1,26 @@
 /**
  * The sequences as one transaction uses them. An explicit value counts at once in this process, and the
- * stored mark passes it before the transaction commits (TB-28). That is one commit at most, however many
- * values the transaction writes, and no part of the transaction, so writers do not conflict over it.
+ * stored marks pass it before the transaction commits (TB-28, TB-32). That is one commit at most for each
+ * mark, however many values the transaction writes, and no part of the transaction, so writers do not
+ * conflict over it.
  */
 import type { RecordBatch } from "apache-arrow";
-import { type Flow, run, wait } from "../access/flow.ts";
+import { each, type Flow, run, wait } from "../access/flow.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../engine/cells/cell.ts";
+import { partitionNameOf } from "../partition-key.ts";
 import { SEQUENCES } from "../system-tables.ts";
-import type { MaybePromise } from "../transaction/promise.ts";
+import { layoutOf } from "../table/partition-layout.ts";
+import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
+import type { Counter, OwnCommit, Sequence } from "./counter.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
+import type { PartitionRanges } from "./partition-ranges.ts";
 import type { RuleStore, SequenceUse } from "./rule-store.ts";
 import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
 import { raisedMarks } from "./sequence-marks.ts";
-import type { Counter, OwnCommit, Sequences } from "./sequences.ts";
+import type { Sequences } from "./sequences.ts";
+import { type Span, ValueSpans } from "./value-spans.ts";
 
 /** Calls `TransactionRules.aboveStored` in another transaction. */
 type AboveStored = (
@@ -29,6 +36,8 @@ export class TransactionSequences implements SequenceUse {
   readonly #aboveStored: AboveStored;
   /** The largest explicit values that the stored marks may not have passed. */
   #explicit: Map<Counter, number> | undefined = undefined;
+  /** The explicit values that the ranges of partitions may still serve. */
+  #inRanges: Map<PartitionRanges, ValueSpans> | undefined = undefined;
   /** Sequences that may never have been told the values which the transaction removes, with their tables. */
   #removed: Map<SequenceFiller, string> | undefined = undefined;
   /** Sequences that only this transaction has, and that it has raised above its rows. */
@@ -42,22 +51,44 @@ export class TransactionSequences implements SequenceUse {
     this.#aboveStored = aboveStored;
   }
 
-  draw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): MaybePromise<number> {
+  draw(
+    store: RuleStore,
+    table: RuledTable,
+    filler: SequenceFiller,
+    count: number,
+    row: Cells | undefined,
+  ): MaybePromise<number> {
     const counter = this.#sequences.counterOf(filler.sequence);
-    const isReady = (filler.isRaised || counter.isRaised) && this.#explicit?.has(counter) !== true;
-    return isReady ? counter.take(count, this.#commit) : run(this.#raiseAndDraw(store, table, filler, count));
+    const ranges = this.#sequences.rangesOf(filler.sequence);
+    const serving = ranges?.counterOf(partitionOf(store, table, row)) ?? counter;
+    const hasExplicit = this.#explicit?.has(counter) || (ranges && this.#inRanges?.has(ranges));
+    if ((filler.isRaised || counter.isRaised) && !hasExplicit) return serving.take(count, this.#commit);
+    return andThen(run(this.#raiseForDraw(store, table, filler)), () => serving.take(count, this.#commit));
   }
 
-  skipTo({ sequence }: SequenceFiller, least: number): void {
-    this.#sequences.counterOf(sequence).skipTo(least);
+  skipTo(
+    store: RuleStore,
+    table: RuledTable,
+    { sequence }: SequenceFiller,
+    least: number,
+    row: Cells | undefined,
+  ): void {
+    const ofPartition = this.#sequences.rangesOf(sequence)?.counterOf(partitionOf(store, table, row));
+    (ofPartition ?? this.#sequences.counterOf(sequence)).skipTo(least);
   }
 
   note({ sequence }: SequenceFiller, cell: Cells[number]): void {
     if (!raises(sequence, cell)) return;
+    this.#spansOf(sequence)?.add(cell);
     const counter = this.#sequences.counterOf(sequence);
     if (!counter.note(cell)) return;
     this.#explicit ??= new Map();
     this.#explicit.set(counter, Math.max(cell, this.#explicit.get(counter) ?? cell));
+  }
+
+  noteSpan(filler: SequenceFiller, { largest, lowest }: Span): void {
+    this.#spansOf(filler.sequence)?.addSpan(lowest, largest);
+    this.note(filler, largest);
   }
 
   noteChange(table: RuledTable, now: Cells, old: Cells): void {
@@ -69,12 +100,18 @@ export class TransactionSequences implements SequenceUse {
   }
 
   noteRows(table: RuledTable, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void {
-    for (const filler of table.sequences) {
-      const counter = this.#sequences.counterOf(filler.sequence);
-      // A smaller value may be in a block of this process, while the largest is in that of another.
-      const largest = largestIn(rows, filler, oldOf, (value) => counter.note(value));
-      this.note(filler, largest);
-    }
+    for (const filler of table.sequences) this.noteColumn(filler, rows, oldOf);
+  }
+
+  noteColumn(filler: SequenceFiller, rows: RecordBatch, oldOf?: (row: number) => Cells | undefined): void {
+    const counter = this.#sequences.counterOf(filler.sequence);
+    const spans = this.#spansOf(filler.sequence);
+    // A smaller value may be in a block of this process, while the largest is in that of another.
+    const largest = largestIn(rows, filler, oldOf, (value) => {
+      counter.note(value);
+      spans?.add(value);
+    });
+    this.note(filler, largest);
   }
 
   noteAllKnown({ stored: { writes } }: RuleStore, { sequence }: SequenceFiller): void {
@@ -98,39 +135,81 @@ export class TransactionSequences implements SequenceUse {
     for (const filler of table.sequences) if (!table.isInKey(filler)) this.noteRemoval(table);
   }
 
+  retireRanges({ sequences }: RuledTable): MaybePromise<void> {
+    const all = sequences.flatMap(({ sequence }) => this.#sequences.rangesOf(sequence) ?? []);
+    return andThen(run(each(all, (ranges) => run(ranges.retire(this.#commit)))), () => undefined);
+  }
+
   raiseMarks(store: RuleStore): MaybePromise<void> {
-    return (this.#explicit ?? this.#removed) === undefined ? undefined : run(this.#raiseMarks(store));
+    const isDone = (this.#explicit ?? this.#inRanges ?? this.#removed) === undefined;
+    return isDone ? undefined : run(this.#raiseMarks(store));
   }
 
   *#raiseMarks(store: RuleStore): Flow<void> {
-    for (const [filler, table] of this.#removed ?? []) yield* wait(this.#raiseOnce(table, filler));
-    if (this.#explicit === undefined || this.#explicit.size === 0) return;
+    for (const [filler, table] of this.#removed ?? []) yield* this.#raiseOnce(store, table, filler);
+    for (const [ranges, spans] of this.#inRanges ?? []) yield* this.#learnNearby(store, ranges, spans.list());
+    const explicit = this.#explicit ?? new Map<Counter, number>();
     // One that drops all tables and creates them again would lose to its own reservation in each attempt.
-    if (store.guards.dependsOn(SEQUENCES)) return yield* raiseAmongWrites(store, this.#explicit);
-    for (const [counter, value] of this.#explicit) yield* wait(counter.raiseAbove(value, this.#commit));
+    if (explicit.size > 0 && store.guards.dependsOn(SEQUENCES)) yield* raiseAmongWrites(store, explicit);
+    else for (const [counter, value] of explicit) yield* wait(counter.raiseAbove(value, this.#commit));
+    for (const [ranges, spans] of this.#inRanges ?? []) yield* ranges.raiseAbove(spans.list(), this.#commit);
   }
 
-  *#raiseAndDraw(store: RuleStore, table: RuledTable, filler: SequenceFiller, count: number): Flow<number> {
+  *#raiseForDraw(store: RuleStore, table: RuledTable, filler: SequenceFiller): Flow<void> {
     const counter = this.#sequences.counterOf(filler.sequence);
     if (!filler.isRaised && this.#ownRaised?.has(counter) !== true) {
-      yield* wait(this.#raiseOnce(table.name, filler));
+      yield* this.#raiseOnce(store, table.name, filler);
       if (!counter.isRaised) {
         this.note(filler, largestOf(yield* wait(store.readAll(table.name)), filler));
         this.#ownRaised = (this.#ownRaised ?? new Set()).add(counter);
       }
     }
+    const ranges = this.#sequences.rangesOf(filler.sequence);
+    const spans = (ranges && this.#inRanges?.get(ranges)?.list()) ?? [];
+    if (ranges !== undefined) yield* this.#learnNearby(store, ranges, spans);
     // Only the stored mark shows whether the value lies above all blocks, or in one of another process.
     const value = this.#explicit?.get(counter);
     if (value !== undefined) yield* wait(counter.raiseAbove(value, this.#commit));
     this.#explicit?.delete(counter);
-    return yield* wait(counter.take(count, this.#commit));
+    if (ranges === undefined) return;
+    yield* ranges.raiseAbove(spans, this.#commit);
+    this.#inRanges?.delete(ranges);
   }
 
-  #raiseOnce(table: string, { sequence }: SequenceFiller): MaybePromise<void> {
-    return this.#sequences
-      .counterOf(sequence)
-      .raiseOnce(this.#commit, (tx) => this.#aboveStored(tx, table, sequence.id));
+  *#raiseOnce(store: RuleStore, table: string, { sequence }: SequenceFiller): Flow<void> {
+    const counter = this.#sequences.counterOf(sequence);
+    const ranges = counter.isRaised ? undefined : this.#sequences.rangesOf(sequence);
+    // No range precedes the raise, so the shard of the table's mark need not be asked.
+    if (ranges !== undefined && (yield* this.#readNearby(store, ranges))) counter.isRaised = true;
+    yield* wait(counter.raiseOnce(this.#commit, (tx) => this.#aboveStored(tx, table, sequence.id)));
   }
+
+  /** Most explicit values were generated in the partition of their row, which then suffices to write them. */
+  *#learnNearby(store: RuleStore, ranges: PartitionRanges, spans: readonly Span[]): Flow<void> {
+    if (!ranges.areKnown(spans)) yield* this.#readNearby(store, ranges);
+  }
+
+  /** Returns whether a partition in a shard that the transaction uses has had a range. */
+  *#readNearby({ stored }: RuleStore, ranges: PartitionRanges): Flow<boolean> {
+    const key = stored.nearby(ranges.layout);
+    if (key === undefined) return false;
+    return (yield* wait(ranges.read(partitionNameOf(key)!.number, this.#commit))).ranges.length > 0;
+  }
+
+  #spansOf(sequence: Sequence): ValueSpans | undefined {
+    const ranges = this.#sequences.rangesOf(sequence);
+    if (ranges === undefined) return undefined;
+    this.#inRanges ??= new Map();
+    if (!this.#inRanges.has(ranges)) this.#inRanges.set(ranges, new ValueSpans());
+    return this.#inRanges.get(ranges);
+  }
+}
+
+/** Any partition can serve a row that is not known yet, since no two ranges have a value in common. */
+function partitionOf({ stored }: RuleStore, table: RuledTable, row: Cells | undefined): number {
+  const layout = layoutOf(table.name, table.definition)!;
+  const number = row && layout.numberOf(table.schema.names as string[], row as KeyValue[]);
+  return partitionNameOf(stored.partition(layout, number))!.number;
 }
 
 function* raiseAmongWrites(store: RuleStore, explicit: ReadonlyMap<Counter, number>): Flow<void> {

@@ -98,10 +98,8 @@ export function* replaceTable(
   yield* linkParents(store, name, before, after);
   if (after === NO_RULES) return;
   const table = yield* checkFit(store, name);
-  for (const filler of table.sequences) {
-    const largest = largestIn(rows, filler);
-    if (largest !== largestOf(former, filler)) store.sequences.note(filler, largest);
-  }
+  for (const filler of table.sequences)
+    if (largestIn(rows, filler) !== largestOf(former, filler)) store.sequences.noteColumn(filler, rows);
   for (const obligation of new CheckedBatches(table).add(rows).obligations(true))
     yield* verify(store, obligation);
   for (const { child, bound } of yield* referencesTo(store, table))
@@ -190,6 +188,7 @@ export function* verifyRestored(store: RuleStore, key: string): Flow<void> {
 /** TB-27: the marks of a backup may be lost or older than its rows. */
 export function* raiseRestored(store: RuleStore, name: string): Flow<void> {
   const table = yield* tableIn(store, name);
+  if (table !== undefined) yield* wait(store.sequences.retireRanges(table));
   for (const filler of table?.sequences ?? [])
     store.sequences.note(filler, yield* largestStored(store, table!, filler));
   yield* wait(store.sequences.raiseMarks(store));
