@@ -34,10 +34,11 @@ import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
 import type { ReadResponse } from "./first-reads.ts";
 import { Layouts } from "./partitions/layouts.ts";
+import { orOtherCopy } from "./partitions/silent-shards.ts";
 import { holds, KeysMoved, type Part, partitionedBy, partOf } from "./parts.ts";
 import { ReadBaselines } from "./read-baselines.ts";
 import { isPresent, ReadLog, type SeenKey, toSeen } from "./read-log.ts";
-import { probeVersion, reportedFeatures, versionOfOwner } from "./reported-versions.ts";
+import { probeVersion, reportedFeatures, type VersionRequest, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { GuardLog } from "./rules/guard-log.ts";
@@ -182,6 +183,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   usedLayouts: Layouts | undefined = undefined;
   /** Set while it must stay in the shard of a partition (AP-48). */
   confinement: { readonly partition: string; readonly onLeave: () => never } | undefined = undefined;
+  /** Gets each response that it waits for. A live query reports one that is late (LQ-6). */
+  onWait: ((response: Promise<unknown>) => void) | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
   #options: ClusterStateOptions;
   readonly #reader: SnapshotReader;
@@ -651,7 +654,13 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.checkConfinement(key);
     // The request may need a quorum, which a stale read must not wait for (TX-34).
     if (this.consistency === "available") return this.#reportedFeatures(key).rows;
-    return featuresOf(await versionOfOwner(this.host, key, { wanted: TABLES_VERSION })).rows;
+    return featuresOf(await this.versionOf(key, { wanted: TABLES_VERSION })).rows;
+  }
+
+  /** The feature version of the shard that owns a key. */
+  versionOf(key: string, request: VersionRequest): Promise<number> {
+    const { host } = this;
+    return this.waitFor(host.shards.placement.shardOf(key), versionOfOwner(host, key, request));
   }
 
   /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */
@@ -750,7 +759,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const onEnd = () => this.#openRequests--;
     this.#openRequests++;
     response.then(onEnd, onEnd);
-    return response;
+    return this.waitFor(shard, response);
+  }
+
+  /** A response of a shard passes through here, so that the transaction can act on a silent one. */
+  waitFor<T>(shard: number, response: Promise<T>): Promise<T> {
+    const copy = this.usedLayouts?.chosen;
+    const isOfCopy = copy !== undefined && this.host.shards.placement.shardOf(copy.key) === shard;
+    this.onWait?.(response);
+    return isOfCopy ? orOtherCopy(this, copy, response) : response;
   }
 
   /**

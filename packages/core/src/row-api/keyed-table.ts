@@ -27,6 +27,7 @@ import type {
   TableValues,
   Unchecked,
 } from "../row-codec/index-values.ts";
+import type { WantedPartitioning } from "../row-codec/partitioning.ts";
 import type { RowType, SomeRowType } from "../row-codec/row-type.ts";
 import type { TableRules } from "../row-codec/rules.ts";
 import { isRequired } from "../rules/needs-rules.ts";
@@ -60,8 +61,12 @@ export interface HandleStore
     Pick<TableStore, "changeDefinition" | "declare" | "layoutOf" | "open"> {
   /** In a cluster its methods may return promises, which those of a handle pass on. */
   readonly rules: TransactionRules;
-  /** Like `readAll`, within a step. A client can then repeat a step whose columns were outdated. */
-  batchesOf(name: string): readonly RecordBatch[] | undefined;
+  /**
+   * Like `readAll`, within a step. A client can then repeat a step whose columns were outdated.
+   *
+   * @param wanted as for `layoutOf`
+   */
+  batchesOf(name: string, wanted?: WantedPartitioning): readonly RecordBatch[] | undefined;
 }
 
 /** An index of a table in an embedded store. */
@@ -176,7 +181,7 @@ export class KeyedTable<
    */
   rows(): Iterable<R> {
     this.#state.checkUsable(this.#scope);
-    const batches = this.#store.batchesOf(this.#name);
+    const batches = this.#store.batchesOf(this.#name, this.#type.partitioning);
     return batches === undefined ? [] : (this.#type.each(batches) as Iterable<R>);
   }
 

@@ -38,10 +38,8 @@ export async function validateSome(tx: ClusterState, select: (all: Validation) =
     reads.shards().flatMap((shard) => {
       const from = tx.validFrom(shard);
       if (from === undefined) return [];
-      return host.shards.ask(shard, {
-        kind: "validate",
-        validation: select(reads.validationOf(shard, from)),
-      });
+      const validation = select(reads.validationOf(shard, from));
+      return tx.waitFor(shard, host.shards.ask(shard, { kind: "validate", validation }));
     }),
   );
   for (const response of responses) {

@@ -10,7 +10,7 @@ import { backoff } from "../../time/pause.ts";
 import { ClusterAttempts } from "../attempts.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { ClusterTransaction } from "../cluster-transaction.ts";
-import { RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
+import { noteSilence, RECONNECT_MAX_MS, RECONNECT_MIN_MS, ShardWait } from "./shard-wait.ts";
 
 export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterState, ClusterTransaction> {
   /**
@@ -22,7 +22,13 @@ export class LiveAttempts extends ClusterAttempts implements LiveHost<ClusterSta
   #report: () => void = () => {};
 
   override begin(options: TransactOptions): ClusterState {
-    return this.host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
+    const state = this.host.begin({ ...options, consistency: this.#hasRead ? "snapshot" : "strict" }, true);
+    const onSilence = (): void => {
+      // An attempt that has ended may have left a request behind.
+      if (state.status === "open" || state.status === "committing") this.#setResponded(false);
+    };
+    state.onWait = (response) => noteSilence(this.runtime, response, onSilence);
+    return state;
   }
 
   override async commit(

@@ -2,6 +2,7 @@
  * Waits until a live query's reads in one shard have changed, however long the shard is unreachable (LQ-6). A
  * shard responds after a change, or confirms after some seconds that there was none.
  */
+import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
 import { type ServedResponse, WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
@@ -11,6 +12,14 @@ import type { SessionHost } from "../session-host.ts";
 
 export const RECONNECT_MIN_MS = 50;
 export const RECONNECT_MAX_MS = 1000;
+/** An election takes less than this many milliseconds, and a request takes several times as long to fail. */
+const SILENT_MS = 2000;
+
+/** Calls `onSilence` if the response is late. */
+export function noteSilence(runtime: Runtime, response: Promise<unknown>, onSilence: () => void): void {
+  const cancel = runtime.schedule(SILENT_MS, onSilence);
+  response.then(cancel, cancel);
+}
 
 export class ShardWait {
   /** Called once, after a change. The wait stops when its request returns and there is no listener. */
@@ -42,10 +51,20 @@ export class ShardWait {
   /** Whether the shard's leader confirms that the reads are unchanged. */
   async isValid(): Promise<boolean> {
     if (this.isOver || !this.isReachable) return false;
-    return this.#call(true).then(
-      ({ kind }) => kind === "valid",
-      () => false,
-    );
+    const response = this.#call(true);
+    return new Promise((resolve) => {
+      noteSilence(this.#host.runtime, response, () => {
+        this.#setReachable(false);
+        resolve(false);
+      });
+      response.then(
+        ({ kind }) => {
+          this.#setReachable(true);
+          resolve(kind === "valid");
+        },
+        () => resolve(false),
+      );
+    });
   }
 
   async #run(): Promise<void> {

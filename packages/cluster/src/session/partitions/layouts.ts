@@ -10,6 +10,7 @@ import {
   partitionNameOf,
 } from "@khonsu/core/tables";
 import { ClusterError } from "../../errors.ts";
+import type { ShardAccess } from "../../ports/shard-access.ts";
 import { hashOfPartitioning } from "../../shard/tables/rule-guards.ts";
 import type { RuleGuard } from "../../shard/transaction.ts";
 import type { KnownTables } from "../tables/known-tables.ts";
@@ -19,6 +20,7 @@ import type { WriteIntent } from "../write-intent.ts";
 
 /** The part of a transaction's state that is used here. */
 interface LayoutState {
+  readonly host: { readonly shards: Pick<ShardAccess, "placement"> };
   readonly isolation: string;
   readonly consistency: string;
   readonly writes: { readonly entries: readonly WriteIntent[]; get(key: string): WriteIntent | undefined };
@@ -26,7 +28,17 @@ interface LayoutState {
   committedVersion(key: string, isLookup: boolean): Promise<unknown>;
 }
 
+/** A copy that was chosen because any would do (PT-16). */
+export interface ChosenCopy {
+  readonly layout: PartitionLayout;
+  readonly key: string;
+  /** The search for one whose shard responds, once that of this one has been silent. */
+  responding: Promise<string> | undefined;
+}
+
 export class Layouts {
+  /** The first one. The others are in the same shard if they can be. */
+  chosen: ChosenCopy | undefined = undefined;
   readonly #state: LayoutState;
   readonly #known: KnownTables;
   /** The committed layout that each table is taken to have. Null: it is not partitioned. */
@@ -73,9 +85,18 @@ export class Layouts {
   /** The key of a partition that the transaction uses. @param number undefined for any, such as a copy */
   partition(layout: PartitionLayout, number: number | undefined): string {
     const isRead = (key: string) => this.#state.tables.isKnown(key);
-    if (number === undefined) return this.nearby(layout) ?? layout.keys.find(isRead) ?? layout.keys[0]!;
+    if (number === undefined) return this.nearby(layout) ?? layout.keys.find(isRead) ?? this.#choose(layout);
     this.visit(number, layout.keys.length);
     return layout.keys[number]!;
+  }
+
+  #choose(layout: PartitionLayout): string {
+    const { placement } = this.#state.host.shards;
+    const shard = this.chosen ? placement.shardOf(this.chosen.key) : this.#known.respondingShard;
+    const key = layout.keys.find((each) => placement.shardOf(each) === shard) ?? layout.keys[0]!;
+    // An operation that names no partition of any other table needs all of them.
+    if (layout.isCopied) this.chosen ??= { layout, key, responding: undefined };
+    return key;
   }
 
   visit(number: number, count: number): void {

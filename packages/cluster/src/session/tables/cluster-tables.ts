@@ -182,7 +182,9 @@ export class ClusterTables implements TableStore, HandleStore {
     return value && chunksOf(value);
   }
 
-  batchesOf(name: string): readonly RecordBatch[] | undefined {
+  batchesOf(name: string, wanted?: WantedPartitioning): readonly RecordBatch[] | undefined {
+    // With a layout the read does not need the shard of the marker.
+    this.layoutOf(name, wanted);
     return this.#operation.awaited("all", () => this.readAll(name, false));
   }
 

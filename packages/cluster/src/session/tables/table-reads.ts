@@ -28,7 +28,7 @@ import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.t
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
 import { readNewestRows, type ShardRequester } from "../newest-reads.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
-import { type ShardClient, versionOfOwner } from "../reported-versions.ts";
+import type { ShardClient, VersionRequest } from "../reported-versions.ts";
 import type { WriteIntent } from "../write-intent.ts";
 import type { KnownTables } from "./known-tables.ts";
 
@@ -50,6 +50,7 @@ interface ReadingState extends ShardRequester {
   readonly writes: { get(key: string): WriteIntent | undefined };
   readonly host: ShardClient & { readonly known: KnownTables };
   supportsTables(key: string): boolean;
+  versionOf(key: string, request: VersionRequest): Promise<number>;
   checkConfinement(key: string): void;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
@@ -338,7 +339,7 @@ export class TableReads {
    */
   async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
     this.#state.checkConfinement(key);
-    return (await versionOfOwner(this.#state.host, key, { wanted, isExact })) >= wanted;
+    return (await this.#state.versionOf(key, { wanted, isExact })) >= wanted;
   }
 }
 
