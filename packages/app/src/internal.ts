@@ -5,6 +5,7 @@ export { CALL_ID_HEADER, overHttp } from "./connection/http-connection.ts";
 export {
   Fields,
   HELLO,
+  HELLO_3,
   HELLO_RESPONSE,
   isLargerThan,
   MESSAGE_LENGTH_MAX,

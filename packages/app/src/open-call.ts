@@ -9,8 +9,8 @@ export interface Attempt {
   readonly id: string;
   readonly token: string | undefined;
   readonly timeoutMs: number;
-  /** The connection sets it if results of subscriptions may include the call before its reply (AP-26). */
-  readonly call: { hasOverlapped: boolean };
+  /** The connection notes here what the node says about the call before its reply. */
+  readonly call: Pick<OpenCall, "hasOverlapped" | "isQuery">;
 }
 
 /** Why an attempt has no reply, although a node may have received it. */
@@ -57,7 +57,10 @@ export class OpenCall {
   refusedCount = 0;
   lastReply: string | undefined = undefined;
   doubt: Doubt | undefined = undefined;
+  /** Whether results of subscriptions may include the call before its reply (AP-26). */
   hasOverlapped = false;
+  /** Whether a node has said so (AP-57). The client itself has only the names of the functions. */
+  isQuery = false;
   isEnded = false;
   #resolve!: (reply: string) => void;
   #reject!: (error: unknown) => void;
@@ -73,7 +76,7 @@ export class OpenCall {
   }
 
   get mayBeApplied(): boolean {
-    return this.doubt !== undefined || this.attemptCount > 0;
+    return !this.isQuery && (this.doubt !== undefined || this.attemptCount > 0);
   }
 
   finish(reply: string, connection: Connection): void {

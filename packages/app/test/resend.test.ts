@@ -45,7 +45,7 @@ test("a node of an earlier release gets no item that would end the connection", 
   sockets[0]!.say("pong", `reply 1 ${OVERLOADED}`);
   await runtime.elapse(100);
   expect([sockets[0]!.items.map((item) => item.split(" ")[0]), call.effects]).toEqual([
-    ["ping", "call", "call"],
+    ["ping", "ping", "call", "call"],
     "unknown",
   ]);
 });
@@ -125,4 +125,12 @@ test("a call whose fresh tokens are refused too ends with that error", async () 
     sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAUTHENTICATED", ""));
   }
   expect([await runtime.settle(ending), serial]).toEqual(["KHONSU_UNAUTHENTICATED", 3]);
+});
+
+test("AP-57: a call without a reply is in doubt unless a node has said that it is a query", async () => {
+  const { client, runtime, sockets } = fakeNodes();
+  const ends = ["count", "add"].map((name) => endOf(client.call(name, undefined)));
+  await runtime.elapse(1);
+  sockets[0]!.say("query 1");
+  expect(await runtime.settle(Promise.all(ends))).toEqual(["KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"]);
 });

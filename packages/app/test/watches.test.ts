@@ -178,3 +178,40 @@ test("a subscription that a call of another user has ended continues with its fo
   sockets[0]!.respond("watch", "value", '{"result":1}');
   expect(seen).toEqual([0, "error", 1]);
 });
+
+test("AP-56: a stale subscription stays on its link, and neither moves nor delays the others", async () => {
+  const { client, runtime, seen, sockets } = await open();
+  watchParts(client.watch, { name: "total", parts: [""] }, ({ connected }) =>
+    seen.push(`total ${connected}`),
+  );
+  const call = client.call("add", undefined).reply.then(() => seen.push("resolved"));
+  await runtime.elapse(1);
+  sockets[0]!.respond("watch", "stale", "");
+  sockets[0]!.respond("call", "reply", '{"result":null}');
+  await runtime.elapse(1);
+  expect(seen).toEqual([0, "total false", "resolved"]);
+  await call;
+  for (let tick = 0; tick < 3; tick++) {
+    await runtime.elapse(5000);
+    sockets[0]!.say("pong");
+  }
+  sockets[0]!.respond("watch", "value", '{"result":7}');
+  expect([seen.at(-1), sockets.length]).toEqual(["total true", 1]);
+});
+
+test.each([[["http://a", "http://b"]], [["http://balancer"]]])(
+  "AP-21: subscriptions that are all stale move to another connection of %j, unless calls succeed",
+  async (addresses) => {
+    const { client, runtime, seen, sockets } = await open(undefined, addresses);
+    sockets[0]!.respond("watch", "stale", "");
+    const call = client.call("add", undefined).reply;
+    await runtime.elapse(1);
+    sockets[0]!.respond("call", "reply", '{"result":null}');
+    await call;
+    await runtime.elapse(6000);
+    expect(sockets).toHaveLength(1);
+    await runtime.elapse(5000);
+    sockets[1]!.respond("watch", "value", '{"result":1}');
+    expect(seen).toEqual([0, "disconnected", 1]);
+  },
+);

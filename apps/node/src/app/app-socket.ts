@@ -7,6 +7,7 @@ import {
   errorReply,
   Fields,
   HELLO,
+  HELLO_3,
   HELLO_RESPONSE,
   MESSAGE_LENGTH_MAX,
   PART_SEPARATOR,
@@ -142,7 +143,10 @@ export class AppSocket {
           else void this.#identifyFor(items.slice(i));
           return;
         case "ping":
-          if (this.#limits.admitsPing()) this.#send("pong");
+          if (items[i] === HELLO_3 && !this.#subscriptions.isVersion3) {
+            this.#subscriptions.isVersion3 = true;
+            this.#calls.announceQueries();
+          } else if (this.#limits.admitsPing()) this.#send("pong");
           break;
         default:
           this.#end();

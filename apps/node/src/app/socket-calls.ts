@@ -15,6 +15,7 @@ import {
 import { systemRuntime } from "@khonsu/core";
 import { type AppRouteOptions, argumentsTooLarge } from "./app-route.ts";
 import type { Identity } from "./callers.ts";
+import { QueryNotices } from "./query-notices.ts";
 
 export interface CallOptions extends Pick<AppRouteOptions, "limits" | "onReply" | "settings"> {
   /** Resolves with the reply, and never rejects. */
@@ -31,6 +32,8 @@ export class SocketCalls {
   readonly #send: (item: string) => void;
   /** Undefined for a client of an earlier release, which resends its calls in any order. */
   #order: ClientOrder | undefined = undefined;
+  /** Undefined for a client that does not know the item. */
+  #queries: QueryNotices | undefined = undefined;
   /** The replies that may still be confirmed. Without this bound, confirmations would escape the limits. */
   #unconfirmedCount = 0;
 
@@ -42,6 +45,10 @@ export class SocketCalls {
 
   beginOrder(): void {
     this.#order = new ClientOrder(systemRuntime, { isResent: true });
+  }
+
+  announceQueries(): void {
+    this.#queries = new QueryNotices(systemRuntime, this.#send);
   }
 
   resume(): void {
@@ -64,7 +71,15 @@ export class SocketCalls {
         if (identity.account !== undefined) call.share = limits.admit(identity.account);
         this.#unconfirmedCount++;
         if (definition?.kind === "mutation") this.#mutations.add(call.asMutation(request, definition));
-        else void this.#options.call(request).then((reply) => call.onReply(reply));
+        else {
+          const replying = this.#options.call(request);
+          const queries = definition?.kind === "query" ? this.#queries : undefined;
+          queries?.begin(number);
+          void replying.then((reply) => {
+            queries?.end(number, reply);
+            call.onReply(reply);
+          });
+        }
         // Another node, or this one once it has started, may know the function as a mutation.
         if (definition === undefined) order?.suspend();
       }

@@ -37,8 +37,9 @@ const EXPIRED = errorReply(unknownToken());
 
 export class SocketSubscriptions implements Subscriber {
   heardAt = systemRuntime.now();
-  /** Whether the client has said that it knows version 2 of the items. */
+  /** Whether the client has said that it knows these versions of the items. */
   isVersion2 = false;
+  isVersion3 = false;
   readonly #options: SubscriptionOptions;
   readonly #sink: ItemSink;
   readonly #all: ClientSubscriptions<string>;
@@ -134,8 +135,12 @@ export class SocketSubscriptions implements Subscriber {
         this.remove(number);
         this.send(`end ${number} ${reply}`);
       },
-      // Another node may still reach the data.
-      onConnectionChange: (connected) => connected || this.#all.get(number)?.end(UNAVAILABLE),
+      onConnectionChange: (connected) => {
+        if (connected) return;
+        // An earlier client can learn of an outage only from the end, and then tries another node.
+        if (this.isVersion3) this.send(`stale ${number}`);
+        else this.#all.get(number)?.end(UNAVAILABLE);
+      },
     };
   }
 

@@ -1,6 +1,6 @@
 /**
- * The subscriptions of a client. They are all on one link. If it ends, or its node cannot serve them, they
- * move to the next node. They also follow the client's calls, because a node holds back the reply to a
+ * The subscriptions of a client. They are all on one link. If it ends, or its node can serve none of them,
+ * they move to the next node. They also follow the client's calls, because a node holds back the reply to a
  * mutation only for the subscriptions on the same link.
  */
 
@@ -36,6 +36,8 @@ interface Watch {
   needs: "token" | "tick" | undefined;
   /** Whether the listener has results, rather than an error or nothing. */
   hasResults: boolean;
+  /** Whether the node has said that it cannot keep the results current (AP-56). */
+  isStale: boolean;
 }
 
 const BACKOFF: BackoffLimits = { minMs: 50, maxMs: 3000 };
@@ -51,6 +53,8 @@ export class ClientWatches implements LinkWatcher {
   #onSettled: (() => void)[] = [];
   #address: string;
   #isSending = false;
+  /** Whether a call has succeeded since the last tick. */
+  #hasFollowed = false;
   #failureCount = 0;
   #cancelRetry: (() => void) | undefined = undefined;
 
@@ -65,7 +69,7 @@ export class ClientWatches implements LinkWatcher {
 
   add(request: WatchRequest, listener: WatchListener): WatchHandle {
     const unsent = { subject: undefined, token: undefined, number: undefined, needs: undefined };
-    const watch: Watch = { request, listener, hasResults: false, ...unsent };
+    const watch: Watch = { request, listener, hasResults: false, isStale: false, ...unsent };
     this.#all.add(watch);
     this.#awaited.add(watch);
     if (this.#cancelRetry === undefined) void this.#send();
@@ -86,6 +90,7 @@ export class ClientWatches implements LinkWatcher {
    */
   follow(link: Link, token: string | undefined): Promise<void> | undefined {
     this.#address = link.address;
+    this.#hasFollowed = true;
     if (this.isEmpty) return undefined;
     if (link !== this.link) {
       this.#detach();
@@ -115,6 +120,7 @@ export class ClientWatches implements LinkWatcher {
       if (this.#byNumber.size === this.#all.size && this.#awaited.size <= 1) this.#failureCount = 0;
       watch.subject ??= subjectOf(watch.token);
       watch.hasResults = true;
+      watch.isStale = false;
       watch.listener.onReplies(replies);
       if (replies.length === watch.request.parts.length) this.#settle(watch);
     });
@@ -130,8 +136,25 @@ export class ClientWatches implements LinkWatcher {
     });
   }
 
+  onStale(number: number): void {
+    this.#held.add(number, () => {
+      const watch = this.#byNumber.get(number);
+      if (watch === undefined) return;
+      watch.isStale = true;
+      watch.listener.onConnectionChange(false);
+      this.#settle(watch);
+    });
+  }
+
   onTick(): void {
     this.#held.release();
+    // Another node may still reach the data. If calls succeed here, the subscriptions would follow them back.
+    const isCutOff = !this.#hasFollowed && this.#areAllStale;
+    this.#hasFollowed = false;
+    if (isCutOff) {
+      this.link!.distrust();
+      this.onClose();
+    }
     for (const watch of this.#all) if (watch.needs === "tick") watch.needs = undefined;
     if (this.#cancelRetry === undefined) void this.#send();
   }
@@ -142,6 +165,10 @@ export class ClientWatches implements LinkWatcher {
     if (this.isEmpty) return;
     this.#address = addresses[(addresses.indexOf(this.#address) + 1) % addresses.length]!;
     this.#interrupt(refused);
+  }
+
+  get #areAllStale(): boolean {
+    return this.#byNumber.size > 0 && [...this.#byNumber.values()].every(({ isStale }) => isStale);
   }
 
   /** AP-21: decides when a subscription that a node has ended is sent again. */
@@ -197,6 +224,7 @@ export class ClientWatches implements LinkWatcher {
         this.#show(watch, OTHER_USER);
       } else if (watch.number === undefined && mayStart(watch, token)) {
         watch.needs = undefined;
+        watch.isStale = false;
         watch.token = token;
         watch.number = link.watch(watch.request, token);
         this.#byNumber.set(watch.number, watch);

@@ -8,6 +8,7 @@ import type { HandshakeCheck } from "./handshake-check.ts";
 import {
   Fields,
   HELLO,
+  HELLO_3,
   HELLO_RESPONSE,
   MESSAGE_LENGTH_MAX,
   PART_SEPARATOR,
@@ -34,6 +35,8 @@ export interface LinkOptions {
 export interface LinkWatcher {
   onReplies(number: number, replies: readonly string[]): void;
   onEnd(number: number, reply: string): void;
+  /** The subscription continues, but its results are not current until the next ones. */
+  onStale(number: number): void;
   onTick(): void;
   /** @param refused the error reply if no node accepts this client */
   onClose(refused?: string): void;
@@ -62,7 +65,7 @@ export class Link implements Connection {
   readonly #socket: AppSocket;
   readonly #requests = new Map<number, Request>();
   #lastNumber = 0;
-  #unsent: string[] = [HELLO];
+  #unsent: string[] = [HELLO, HELLO_3];
   #onResumed: (() => void) | undefined = undefined;
   /** The token that the node applies to the next item. */
   #token: string | undefined = undefined;
@@ -110,6 +113,11 @@ export class Link implements Connection {
    */
   get isUsable(): boolean {
     return !this.isEnded && !(this.#isFailing && this.#hasTicked);
+  }
+
+  /** Lets the next call or subscription have a new connection, as after a failure. */
+  distrust(): void {
+    this.#isFailing = true;
   }
 
   send({ args = "", call, id, name, timeoutMs, token }: Attempt, listener: AttemptListener): void {
@@ -224,9 +232,11 @@ export class Link implements Connection {
       const fields = new Fields(line);
       const [kind, number] = [fields.next(), Number(fields.next())];
       if (kind === "reply") this.#onReply(number, fields.rest());
-      else if (kind === "value" || kind === "end") watched.push(line);
+      else if (kind === "value" || kind === "end" || kind === "stale") watched.push(line);
       else if (kind === "overlap" && this.#requests.has(number))
         this.#requests.get(number)!.call.hasOverlapped = true;
+      else if (kind === "query" && this.#requests.has(number))
+        this.#requests.get(number)!.call.isQuery = true;
       else if (kind === "resumed") this.#endResuming();
       else if (line === HELLO_RESPONSE) this.isVersion2 = true;
     }
@@ -243,6 +253,7 @@ export class Link implements Connection {
   #onWatched(fields: Fields): void {
     const [kind, number, rest] = [fields.next(), Number(fields.next()), fields.rest()];
     if (kind === "value") this.watcher?.onReplies(number, rest.split(PART_SEPARATOR));
+    else if (kind === "stale") this.watcher?.onStale(number);
     else {
       this.#isFailing = FAILURES.includes(errorCodeOf(rest));
       this.watcher?.onEnd(number, rest);

@@ -14,6 +14,8 @@ export const SOCKET_PATH = "/app/socket.v1";
  */
 export const HELLO = "ping 2";
 export const HELLO_RESPONSE = "pong 2";
+/** Follows `HELLO`, and says that the client knows the items `stale` and `query`. It needs no response. */
+export const HELLO_3 = "ping 3";
 
 /** The maximum length of a client's message with more than one item. */
 export const MESSAGE_LENGTH_MAX = 128 * 1024;

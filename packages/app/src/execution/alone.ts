@@ -82,7 +82,7 @@ export class AloneRunner {
     try {
       return await this.#transact(call, body);
     } catch (error) {
-      if (isInDoubt(error) || isOutage(error)) return this.#storeFailed(error);
+      if (isInDoubt(error) || isOutage(error)) return this.#storeFailed(call, error);
       const reply = isKhonsuError(error, "KHONSU_TIMEOUT")
         ? refusal(
             "KHONSU_TIMEOUT",
@@ -91,7 +91,7 @@ export class AloneRunner {
         : failureReply(call, thrown ?? error, this.#environment);
       if (call.outcome === undefined) return reply;
       // AP-7: another attempt with this id may have succeeded, or may still try to.
-      return this.#transact(call, () => reply).catch((cause) => this.#storeFailed(cause));
+      return this.#transact(call, () => reply).catch((cause) => this.#storeFailed(call, cause));
     } finally {
       endHold?.();
     }
@@ -143,8 +143,9 @@ export class AloneRunner {
     return isExpired ? expiredReply(this.#environment.wallClock(), threshold) : readOwnRow(tx, outcome);
   }
 
-  #storeFailed(error: unknown): string {
+  #storeFailed({ definition }: Call, error: unknown): string {
     if (!this.#isClosed) this.#environment.onEvent({ kind: "storeFailed", error });
-    return isInDoubt(error) ? IN_DOUBT : UNAVAILABLE;
+    // AP-57: shards may certify the reads of a query too, but it has nothing to apply.
+    return isInDoubt(error) && definition.kind !== "query" ? IN_DOUBT : UNAVAILABLE;
   }
 }

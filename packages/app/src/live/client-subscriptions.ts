@@ -66,7 +66,7 @@ export class ClientSubscriptions<K> implements Rounds {
     if (this.#isInRound) return;
     if (this.isEmpty) this.mutations.replyToAll();
     else if (this.#isUrgent || this.mutations.areWaiting) void this.#round();
-    else if (this.#cancelPause === undefined && [...this.values()].some(({ isDue }) => isDue)) {
+    else if (this.#cancelPause === undefined && [...this.values()].some(isToRun)) {
       const earlyMs = this.#lastRoundAt + RERUN_MS - this.#runtime.now();
       if (earlyMs > 0) this.#cancelPause = this.#runtime.schedule(earlyMs, () => void this.#round());
       else void this.#round();
@@ -102,4 +102,8 @@ export class ClientSubscriptions<K> implements Rounds {
     const runs = [...this.values()].flatMap(({ firstRun }) => firstRun ?? []);
     return runs.length === 0 ? undefined : withinCatchUpTime(Promise.all(runs), this.#runtime);
   }
+}
+
+function isToRun({ isDue, standing }: Subscription): boolean {
+  return isDue && standing !== "stale";
 }

@@ -2,7 +2,8 @@
  * AP-25: finds results of a client's subscriptions that show one moment, and runs only the queries whose data
  * has changed. The moment is the newest snapshot among the results. An older result holds at that moment if
  * it is found to be current afterwards. One that is not runs again, and so do all that have run before it,
- * since queries that run together share a snapshot. The set only grows, so the search ends.
+ * since queries that run together share a snapshot. The set only grows, so the search ends. A subscription
+ * that becomes stale meanwhile is left out (AP-56).
  */
 import type { Runtime } from "@khonsu/core";
 import type { QueryResult } from "./query-run.ts";
@@ -23,14 +24,15 @@ export async function findMoment(
   isStrict: boolean,
   runtime: Runtime,
 ): Promise<Moment> {
-  const lagging = new Set(isStrict ? subscriptions : []);
+  const lagging = new Set(subscriptions.filter(({ standing }) => isStrict || standing === "lagging"));
+  for (const each of lagging) if (each.standing === "lagging") each.standing = "current";
   const changing = new Set<Subscription>();
   for (let attempts = 1; ; attempts++) {
     for (const each of subscriptions) if (each.isDue) changing.add(each);
-    await Promise.all(Array.from(changing, (each) => each.run(lagging.delete(each))));
+    await Promise.all(served(changing).map((each) => each.run(lagging.delete(each))));
     const moment = new Map<Subscription, QueryResult | "waits">();
-    for (const each of subscriptions) if (each.result !== undefined) moment.set(each, each.result);
-    const doubtful = [...lagging, ...olderIn(moment).filter((each) => !lagging.has(each))];
+    for (const each of served(subscriptions)) if (each.result !== undefined) moment.set(each, each.result);
+    const doubtful = [...served(lagging), ...olderIn(moment).filter((each) => !lagging.has(each))];
     const verdicts = await Promise.all(doubtful.map((each) => each.isCurrent()));
     if (!verdicts.includes(false)) return moment;
     for (const [i, each] of doubtful.entries()) {
@@ -40,6 +42,10 @@ export async function findMoment(
     if (attempts >= ATTEMPTS_WITHOUT_PAUSE)
       await new Promise<void>((resolve) => runtime.schedule(RERUN_MS, resolve));
   }
+}
+
+function served(subscriptions: Iterable<Subscription>): Subscription[] {
+  return [...subscriptions].filter(({ standing }) => standing === "current");
 }
 
 function olderIn(moment: Moment): Subscription[] {

@@ -4,6 +4,7 @@
  */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
+import { internalsOf } from "@khonsu/core/tables";
 import { CallError } from "../errors.ts";
 import { type Caller, checkAccess, validArguments } from "../execution/admission.ts";
 import { runBody } from "../execution/body-run.ts";
@@ -11,6 +12,7 @@ import { type Call, failureReply, isOutage, UNAVAILABLE } from "../execution/cal
 import { StuckError } from "../execution/stuck-calls.ts";
 import { isolate } from "../execution/supervisor.ts";
 import { errorReply } from "../reply.ts";
+import { isPartitionRoute, routeFor } from "../route.ts";
 import type { WatchListener, WatchRequest } from "../watch/watch.ts";
 import type { QuerySource } from "./query-source.ts";
 
@@ -37,6 +39,7 @@ export class QueryRun {
   #at = 0;
   #runCount = 0;
   #isStopped = false;
+  #isConnected = true;
 
   /** Begins the first run, which includes every commit that was acknowledged before. */
   constructor(source: QuerySource, caller: Caller, request: WatchRequest, listener: RunListener) {
@@ -67,7 +70,10 @@ export class QueryRun {
     if (this.#isStopped) return;
     if (this.#source.isClosed) return this.#listener.onEnd(UNAVAILABLE);
     this.#query = this.#source.store.live((tx) => this.#runParts(calls, tx), {
-      onConnectionChange: (connected) => this.#isStopped || this.#listener.onConnectionChange(connected),
+      onConnectionChange: (connected) => {
+        this.#isConnected = connected;
+        if (!this.#isStopped) this.#listener.onConnectionChange(connected);
+      },
     }) as SteppedQuery<readonly string[]>;
     await this.#run();
   }
@@ -133,6 +139,9 @@ export class QueryRun {
   async #runParts(calls: readonly Call[], tx: TransactionContext): Promise<readonly string[]> {
     const { limits, runtime, supervisor } = this.#source.environment;
     this.#source.onRun?.(this.#name);
+    const { route } = calls[0]!.definition;
+    // A copied table is then read beside the route, as in a call.
+    if (isPartitionRoute(route)) internalsOf(tx).routeTo?.(routeFor(route, calls[0]!.args || undefined));
     tx.onCommit((at) => {
       this.#at = at;
     });
@@ -140,7 +149,13 @@ export class QueryRun {
     let cancel = (): void => {};
     const timeout = new Promise<never>((_, reject) => {
       const message = () => `${this.#name} did not finish within ${limits.timeoutMs} ms`;
-      cancel = runtime.schedule(limits.timeoutMs, () => reject(new CallError("KHONSU_TIMEOUT", message())));
+      const arm = (): void => {
+        // A shard that is down is no fault of the query, and the store tries it again.
+        cancel = runtime.schedule(limits.timeoutMs, () =>
+          this.#isConnected ? reject(new CallError("KHONSU_TIMEOUT", message())) : arm(),
+        );
+      };
+      arm();
     });
     try {
       const replies: string[] = [];

@@ -1,6 +1,9 @@
 /**
  * A query function that one caller follows, across versions of the app and renewed tokens. It holds its
  * newest result. The client's other subscriptions decide with it when it runs, and when that result is sent.
+ *
+ * AP-56: while the store cannot serve it, it is stale. It then takes no part in the rounds, so that neither
+ * the others nor the replies to mutations wait for it.
  */
 import type { Caller } from "../execution/admission.ts";
 import { UNAVAILABLE } from "../execution/call.ts";
@@ -15,7 +18,11 @@ export interface SubscriptionTarget {
   readonly request: WatchRequest;
 }
 
+/** "lagging": it is served again, but its result may lack mutations that have had their replies. */
+type Standing = "current" | "stale" | "lagging";
+
 export class Subscription {
+  standing: Standing = "current";
   /** Undefined until the first run has ended, and once the subscription has. */
   result: QueryResult | "waits" | undefined = undefined;
   /** Whether the query has to run again. */
@@ -30,6 +37,10 @@ export class Subscription {
   #running: PromiseWithResolvers<void> | undefined = undefined;
   /** The replies that the listener has; undefined until it has been called. */
   #sent: readonly string[] | undefined = undefined;
+  /** Whether the store serves the present run. */
+  #isConnected = true;
+  /** Whether the listener has had no result since it was told of an outage. */
+  #isShownStale = false;
 
   /** @param onEvent called when it has become due, or has a result that `run` has not asked for */
   constructor(target: SubscriptionTarget, listener: WatchListener, onEvent: (isUrgent: boolean) => void) {
@@ -54,7 +65,7 @@ export class Subscription {
     this.#target.source.onClose.delete(this.#onClose);
     this.#target = { ...this.#target, ...changes };
     this.#target.source.onClose.add(this.#onClose);
-    if (this.result === undefined) this.#start();
+    if (this.result === undefined || this.standing === "stale") this.#start();
     else {
       this.#isRetargeted = this.isDue = true;
       this.#onEvent(true);
@@ -62,7 +73,7 @@ export class Subscription {
   }
 
   /**
-   * Resolves once there is a new result. Call it only after the first.
+   * Resolves once there is a new result, or it is stale. Call it only after the first.
    * @param isStrict whether that has to include every commit that was acknowledged before
    */
   run(isStrict: boolean): Promise<void> | undefined {
@@ -83,7 +94,7 @@ export class Subscription {
 
   /** Passes the replies that differ from the last ones to the listener. */
   send(result: QueryResult | "waits"): void {
-    if (this.#run === undefined) return;
+    if (this.#run === undefined || this.standing !== "current") return;
     const sent = this.#sent;
     const replies =
       result === "waits" ? this.#target.request.parts.map((_, i) => sent?.[i] ?? "") : result.replies;
@@ -92,8 +103,9 @@ export class Subscription {
     if (this.#listener.takesAbbreviations && last >= 0 && last < replies.length - 1 && changed[last] !== "")
       changed[last] = abbreviated(replies[last]!, sent![last]!);
     this.#sent = replies;
-    if (sent?.length !== replies.length || changed.some((reply) => reply !== ""))
-      this.#listener.onReplies(changed);
+    const isNews = this.#isShownStale || sent?.length !== replies.length;
+    this.#isShownStale = false;
+    if (isNews || changed.some((reply) => reply !== "")) this.#listener.onReplies(changed);
   }
 
   end(reply: string): void {
@@ -115,18 +127,23 @@ export class Subscription {
     const listener = this.#listener;
     source.onClose.add(this.#onClose);
     this.#isRetargeted = false;
+    this.#isConnected = true;
     this.#running ??= Promise.withResolvers();
     this.#run?.stop();
     this.#run = new QueryRun(source, caller, request, {
       onResult: (result) => this.#onResult(result),
-      onChange: () => {
-        this.isDue = true;
-        this.#onEvent(false);
-      },
+      onChange: () => this.#onChange(),
       onEnd: (reply) => this.end(reply),
-      onConnectionChange: (connected) => listener.onConnectionChange(connected),
+      onConnectionChange: (connected) => this.#onConnectionChange(connected),
       onFailure: (error) => listener.onFailure?.(error),
     });
+  }
+
+  #onChange(): void {
+    this.isDue = true;
+    if (this.standing !== "stale") this.#onEvent(false);
+    // After a change the store no longer waits for the shard, so only a run can notice its return.
+    else if (this.#running === undefined) void this.run(false);
   }
 
   #onResult(result: QueryResult | "waits"): void {
@@ -134,7 +151,29 @@ export class Subscription {
     this.result = result;
     this.#running?.resolve();
     this.#running = undefined;
-    if (!isExpected) this.#onEvent(true);
+    if (this.standing === "stale") this.#rejoin();
+    else if (!isExpected) this.#onEvent(true);
+  }
+
+  #onConnectionChange(connected: boolean): void {
+    this.#isConnected = connected;
+    if (connected) this.#rejoin();
+    else this.#leaveRounds();
+  }
+
+  #leaveRounds(): void {
+    this.standing = "stale";
+    this.#isShownStale = true;
+    // The run continues, but no round waits for it.
+    this.#running?.resolve();
+    if (this.isDue) this.#onChange();
+    this.#listener.onConnectionChange(false);
+  }
+
+  #rejoin(): void {
+    if (this.standing !== "stale" || !this.#isConnected || this.#running !== undefined) return;
+    this.standing = "lagging";
+    this.#onEvent(true);
   }
 
   readonly #onClose = (): void => this.end(UNAVAILABLE);

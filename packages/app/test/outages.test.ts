@@ -1,0 +1,152 @@
+/** AP-56 to AP-59: what an app with partitioned tables keeps doing while one shard is down. */
+import { rowType, serial } from "@khonsu/core";
+import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
+import { PartitionLayout } from "@khonsu/core/tables";
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
+import { app, type Migration } from "../src/index.ts";
+import type { QueryState } from "../src/watch/query-state.ts";
+import { start } from "./stores.ts";
+
+const SHARDS = [0, 1, 2];
+const Till = rowType({ shop: new Int32(), cents: new Int32() }, { key: "shop", partitionBy: ["shop"] });
+const Order = rowType({ shop: new Int32(), id: serial() }, { key: ["shop", "id"], partitionBy: ["shop"] });
+const Price = rowType({ sku: new Utf8(), cents: new Int32() }, { key: "sku", partitionBy: [] });
+const tables = { tills: Till, orders: Order, prices: Price };
+const layout = PartitionLayout.of("tills", { by: ["shop"], count: 16 });
+const FILL: Migration<typeof tables> = {
+  name: "fill",
+  run: (context) => context.tables.prices.insert({ sku: "tea", cents: 1 }),
+};
+
+function shopApp({ migrations = [FILL], route = "tills({shop})" } = {}) {
+  const { define, mutation, query } = app({ tables, migrations });
+  const ofShop = { access: "public", route, args: z.object({ shop: z.int() }) } as const;
+  const sell = mutation({
+    ...ofShop,
+    async run({ tables }, { shop }) {
+      const cents = ((await tables.tills.get(shop))?.cents ?? 0) + (await tables.prices.get("tea"))!.cents;
+      await tables.orders.insert({ shop });
+      tables.tills.upsert({ shop, cents });
+      return cents;
+    },
+  });
+  const tip = mutation({
+    ...ofShop,
+    access: "internal",
+    run: ({ tables }, { shop }) => tables.tills.upsert({ shop, cents: 100 }),
+  });
+  return define({
+    sell,
+    tip,
+    tipLater: mutation({
+      ...ofShop,
+      run: ({ jobs }, { shop }) => jobs.add(tip, { shop }, { afterMs: 60_000 }),
+    }),
+    till: query({
+      ...ofShop,
+      run: async ({ tables }, { shop }) => (await tables.tills.get(shop))?.cents ?? 0,
+    }),
+    price: query({ ...ofShop, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
+    total: query({
+      access: "public",
+      run: async ({ tables }) => (await tables.tills.page()).rows.reduce((sum, { cents }) => sum + cents, 0),
+    }),
+  });
+}
+
+/** Three nodes with one shard each. The app runs on that of the shard after `down`. */
+async function open(down: number) {
+  const nodes = await TestCluster.open({ seed: 1, nodes: 3, shards: 3, replicas: 1 });
+  const { placement, runtime } = nodes;
+  const [own, other] = [(down + 1) % 3, down].map((shard) => placement.replicasOf(shard)[0]!) as [
+    number,
+    number,
+  ];
+  const shopIn = (shard: number) =>
+    [...Array(100).keys()].find(
+      (shop) => placement.shardOf(layout.keys[layout.numberOfKey("shop", shop)!]!) === shard,
+    )!;
+  return {
+    runtime,
+    shop: shopIn((down + 1) % 3),
+    /** In the third shard, which stays up too. */
+    remoteShop: shopIn((down + 2) % 3),
+    get store() {
+      return nodes.node(own).session();
+    },
+    stopShard: () => nodes.crash(other),
+    startShard: () => runtime.settle(nodes.start(other)),
+    restartNode: () => runtime.settle(nodes.start(own)),
+    /** The result, and how long it took. */
+    async timed<T>(call: Promise<T>): Promise<[T, number]> {
+      const startedAt = runtime.now();
+      return [await runtime.settle(call), runtime.now() - startedAt];
+    },
+    [Symbol.dispose]: () => nodes.close(),
+  };
+}
+
+function shown() {
+  const states: unknown[] = [];
+  const listener = ({ connected, data, error }: QueryState<number>) =>
+    void states.push(error ?? (connected ? data : `stale ${data}`));
+  return { states, listener };
+}
+
+test.each(SHARDS)(
+  "AP-56: without shard %i, a stale subscription says so and delays no other",
+  async (down) => {
+    using subject = await open(down);
+    const { runtime, shop } = subject;
+    const page = (await start(shopApp(), subject)).running.as({ id: "ann" });
+    const [till, price, total] = [shown(), shown(), shown()];
+    await runtime.settle(page.sell({ shop }));
+    page.till.subscribe({ shop }, till.listener);
+    page.price.subscribe({ shop }, price.listener);
+    page.total.subscribe(undefined, total.listener);
+    await runtime.elapse(1000);
+    subject.stopShard();
+    for (let sold = 2; sold <= 40; sold++) {
+      const [, ms] = await subject.timed(page.sell({ shop }));
+      expect([till.states.at(-1), ms < (sold === 2 ? 2500 : 100)], `${ms} ms`).toEqual([sold, true]);
+      await runtime.elapse(1000);
+    }
+    await subject.startShard();
+    await runtime.elapse(3000);
+    expect([price.states, total.states]).toEqual([[1], [1, "stale 1", 40]]);
+    await runtime.settle(page.sell({ shop }));
+    expect(total.states.at(-1)).toBe(41);
+  },
+);
+
+test("AP-56: a subscription that begins in an outage delays only the first reply", async () => {
+  using subject = await open(0);
+  const { runtime, shop } = subject;
+  const page = (await start(shopApp(), subject)).running.as({ id: "ann" });
+  await runtime.settle(page.sell({ shop }));
+  await runtime.elapse(1000);
+  subject.stopShard();
+  const total = shown();
+  page.total.subscribe(undefined, total.listener);
+  expect((await subject.timed(page.sell({ shop })))[1]).toBeLessThan(2500);
+  expect((await subject.timed(page.sell({ shop })))[1]).toBeLessThan(100);
+  await subject.startShard();
+  await runtime.elapse(3000);
+  expect(total.states).toEqual(["stale undefined", 3]);
+});
+
+test("AP-56: a stale subscription whose data has not changed says when it is current again", async () => {
+  using subject = await open(0);
+  const { runtime } = subject;
+  const page = (await start(shopApp(), subject)).running.as({ id: "ann" });
+  const total = shown();
+  page.total.subscribe(undefined, total.listener);
+  await runtime.elapse(1000);
+  subject.stopShard();
+  await runtime.elapse(40_000);
+  await subject.startShard();
+  await runtime.elapse(3000);
+  expect(total.states).toEqual([0, "stale 0", 0]);
+});
