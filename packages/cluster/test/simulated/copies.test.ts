@@ -70,3 +70,25 @@ test("a transaction that would not run again waits for its copy, and the next on
     expect(await runtime.settle(Promise.race([first, read()]))).toBe(250);
     expect(await runtime.settle(first)).toBe("KHONSU_UNAVAILABLE");
   }));
+
+test("a table with fewer copies is read in the shard of the transaction's partition", () =>
+  inCluster(UNREPLICATED, async (cluster) => {
+    const { placement, runtime } = cluster;
+    const session = cluster.node(placement.replicasOf(2)[0]!).session();
+    const fill = async (tx: ClusterTransaction) => {
+      await prices(tx).insert({ item: 1, cents: 250 });
+      await tx.defineTable("tills", Till);
+      await tx.alterTable("prices", { partitions: 4 });
+    };
+    await runtime.settle(session.transact(fill));
+    await runtime.elapse(100);
+    cluster.crash(placement.replicasOf(1)[0]!);
+    // Partition 11 of 16 is in shard 2, but copy 2 of 4 is in shard 1.
+    const shop = [...Array(200).keys()].find((each) => layout.numberOfKey("shop", each) === 11)!;
+    const read = (tx: ClusterTransaction) =>
+      tx
+        .table("tills", Till)
+        .get(shop)
+        .then(() => READS.get!(tx));
+    expect(await runtime.settle(session.transact(read, { timeout: 200 }))).toBe(250);
+  }));

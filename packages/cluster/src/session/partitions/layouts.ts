@@ -7,6 +7,7 @@ import {
   layoutOf,
   missingPartition,
   type PartitionLayout,
+  partitionKey,
   partitionNameOf,
 } from "@khonsu/core/tables";
 import { ClusterError } from "../../errors.ts";
@@ -43,8 +44,8 @@ export class Layouts {
   readonly #known: KnownTables;
   /** The committed layout that each table is taken to have. Null: it is not partitioned. */
   readonly #assumed = new Map<string, PartitionLayout | null>();
-  /** The first partition that the transaction has used, as a fraction of all hashes. */
-  #position: number | undefined = undefined;
+  /** The first partition that the transaction has used. */
+  #first: { readonly number: number; readonly count: number } | undefined = undefined;
 
   constructor(state: LayoutState, known: KnownTables) {
     this.#state = state;
@@ -93,21 +94,30 @@ export class Layouts {
   #choose(layout: PartitionLayout): string {
     const { placement } = this.#state.host.shards;
     const shard = this.chosen ? placement.shardOf(this.chosen.key) : this.#known.respondingShard;
-    const key = layout.keys.find((each) => placement.shardOf(each) === shard) ?? layout.keys[0]!;
+    const key = this.#keyIn(layout, shard) ?? layout.keys[0]!;
     // An operation that names no partition of any other table needs all of them.
     if (layout.isCopied) this.chosen ??= { layout, key, responding: undefined };
     return key;
   }
 
   visit(number: number, count: number): void {
-    this.#position ??= number / count;
+    this.#first ??= { number, count };
   }
 
-  /**
-   * It is in the shard of the first partition that was used, unless the table has fewer partitions (PT-6).
-   */
-  nearby({ keys }: PartitionLayout): string | undefined {
-    return this.#position === undefined ? undefined : keys[Math.floor(this.#position * keys.length)];
+  /** It is in the shard of the first partition that was used, if the table has one there (PT-6). */
+  nearby(layout: PartitionLayout): string | undefined {
+    if (this.#first === undefined) return undefined;
+    const [{ count, number }, { keys, table }] = [this.#first, layout];
+    const key = keys[Math.floor((number * keys.length) / count)];
+    if (keys.length >= count) return key;
+    // With fewer partitions, that one may begin in the shard before.
+    const { placement } = this.#state.host.shards;
+    const shard = placement.shardOf(partitionKey({ table, count, number, isCopy: false }));
+    return placement.shardOf(key!) === shard ? key : (this.#keyIn(layout, shard) ?? key);
+  }
+
+  #keyIn({ keys }: PartitionLayout, shard: number): string | undefined {
+    return keys.find((key) => this.#state.host.shards.placement.shardOf(key) === shard);
   }
 
   /** Whether a partition has the layout, or may have. */
