@@ -56,6 +56,8 @@ export type AppEvent =
   | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }
   /** A mutation on the route of a partition has needed another shard, and so runs outside its batch. */
   | { readonly kind: "crossedShards"; readonly name: string }
+  /** A shard is down, so the app has started as it was last deployed, and has declared nothing. */
+  | { readonly kind: "resumed" }
   | { readonly kind: "migrated"; readonly name: string };
 
 export interface StartAppOptions {

@@ -22,6 +22,10 @@ export async function routeApp(tx: TransactionContext, app: App): Promise<Routed
     const metadata = isPartitioned ? await internalsOf(tx).batchTable!(name).metadata() : undefined;
     partitions.set(name, metadata?.definition?.partitioning?.count ?? 0);
   }
+  return routedBy(app, partitions);
+}
+
+export function routedBy(app: App, partitions: RoutedApp["partitions"]): RoutedApp {
   const storedRoute = (route: string): string => {
     const count = partitions.get(partsOfRoute(route)?.table ?? "");
     return count ? withPartitionCount(route, count) : route;

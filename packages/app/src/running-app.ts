@@ -7,6 +7,7 @@ import * as codec from "./arrow/codec.ts";
 import { provideCodec } from "./arrow/on-demand.ts";
 import { isCallId, timeOfId } from "./call-id.ts";
 import type { App, AppFunction, User } from "./definition.ts";
+import { deployOrResume } from "./deployment/last-deployment.ts";
 import { type DeploymentControl, prepareStore } from "./deployment/prepare-store.ts";
 import { CallError } from "./errors.ts";
 import { type Caller, checkAccess, validArguments } from "./execution/admission.ts";
@@ -90,9 +91,12 @@ export async function deployApp<A extends App>(
 ): Promise<RunningApp<A>> {
   provideCodec(codec);
   const environment = environmentOf(options, control.supervisor);
-  const routed = await prepareStore(app, store, environment, control);
-  const routes = new OutcomeRoutes(routed, store, environment);
-  await routes.open();
+  const { app: routed, routes } = await deployOrResume(app, store, environment, async () => {
+    const routed = await prepareStore(app, store, environment, control);
+    const routes = new OutcomeRoutes(routed, store, environment);
+    await routes.open();
+    return { app: routed, routes };
+  });
   return new RunningApp<A>(routed, store, routes, environment, control.version);
 }
 

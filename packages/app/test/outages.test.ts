@@ -1,13 +1,15 @@
 /** AP-56 to AP-59: what an app with partitioned tables keeps doing while one shard is down. */
-import { rowType, serial } from "@khonsu/core";
+import { rowType, serial, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { PartitionLayout } from "@khonsu/core/tables";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
-import { app, type Migration } from "../src/index.ts";
+import { newCallId } from "../src/call-id.ts";
+import { app, type Migration, startApp } from "../src/index.ts";
+import { resultOf } from "../src/reply.ts";
 import type { QueryState } from "../src/watch/query-state.ts";
-import { start } from "./stores.ts";
+import { start, wallClockOf } from "./stores.ts";
 
 const SHARDS = [0, 1, 2];
 const Till = rowType({ shop: new Int32(), cents: new Int32() }, { key: "shop", partitionBy: ["shop"] });
@@ -149,4 +151,92 @@ test("AP-56: a stale subscription whose data has not changed says when it is cur
   await subject.startShard();
   await runtime.elapse(3000);
   expect(total.states).toEqual([0, "stale 0", 0]);
+});
+
+function saleOf(subject: Parameters<typeof wallClockOf>[0], shop: number) {
+  const caller = { kind: "anonymous" } as const;
+  return { name: "sell", args: JSON.stringify({ shop }), caller, id: newCallId(wallClockOf(subject)) };
+}
+
+test.each(SHARDS)(
+  "AP-58, AP-59: without shard %i, the app restarts, and its calls and jobs run",
+  async (down) => {
+    using subject = await open(down);
+    const { remoteShop, runtime, shop } = subject;
+    const first = (await start(shopApp(), subject)).running;
+    // Neither the row types nor the routes have this number.
+    await runtime.settle(subject.store.transact((tx) => tx.alterTable("prices", { partitions: 8 })));
+    const sale = saleOf(subject, shop);
+    expect(resultOf(await runtime.settle(first.respond(sale)))).toBe(1);
+    await runtime.elapse(1000);
+    subject.stopShard();
+    await runtime.settle(first.anonymous.tipLater({ shop }));
+    await subject.restartNode();
+    const startedAt = runtime.now();
+    const { events, running } = await start(shopApp(), subject);
+    expect([events[0], runtime.now() - startedAt < 4000]).toEqual([{ kind: "resumed" }, true]);
+    // AP-7 holds across the restart.
+    expect(resultOf(await runtime.settle(running.respond(sale)))).toBe(1);
+    expect(resultOf(await runtime.settle(running.respond(saleOf(subject, shop))))).toBe(2);
+    await runtime.settle(running.anonymous.tipLater({ shop: remoteShop }));
+    await runtime.elapse(61_000);
+    for (const each of [shop, remoteShop])
+      expect(await runtime.settle(running.anonymous.till({ shop: each }))).toBe(100);
+  },
+);
+
+test.each(SHARDS)("AP-58: without shard %i, a restart keeps the outcomes of a former route", async (down) => {
+  using subject = await open(down);
+  const { remoteShop, runtime, shop } = subject;
+  const former = (await start(shopApp({ route: `tills(${remoteShop})` }), subject)).running;
+  const sale = saleOf(subject, shop);
+  expect(resultOf(await runtime.settle(former.respond(sale)))).toBe(1);
+  await start(shopApp(), subject);
+  await runtime.elapse(1000);
+  subject.stopShard();
+  await subject.restartNode();
+  const { running } = await start(shopApp(), subject);
+  expect(resultOf(await runtime.settle(running.respond(sale)))).toBe(1);
+});
+
+test("AP-58: a version with a new migration waits for the shard", async () => {
+  using subject = await open(0);
+  const { runtime } = subject;
+  await runtime.settle((await start(shopApp(), subject)).running.close());
+  subject.stopShard();
+  const changed = shopApp({ migrations: [FILL, { name: "next", run() {} }] });
+  await expect(runtime.settle(startApp(changed, subject.store, { runtime }), 300_000)).rejects.toMatchObject({
+    code: "KHONSU_UNAVAILABLE",
+  });
+});
+
+test("AP-58: while all shards are up, an unchanged app declares its tables again", async () => {
+  using subject = await open(0);
+  const { runtime, shop } = subject;
+  await start(shopApp(), subject);
+  await runtime.settle(subject.store.transact((tx) => tx.delete("tills")));
+  const { events, running } = await start(shopApp(), subject);
+  expect([events, await runtime.settle(running.anonymous.sell({ shop }))]).toEqual([[], 1]);
+});
+
+test("AP-58: a stored deployment of format 1 is resumed", async () => {
+  using subject = await open(0);
+  const { runtime, shop } = subject;
+  await runtime.settle((await start(shopApp(), subject)).running.close());
+  const route = "\0khonsu\x0016 tills({shop})";
+  const value = JSON.stringify({
+    declarations: "7442d3ec328ea6d9c371f89cb33c239bc731391a590c63ebee06d8f6ce5e39c1",
+    partitions: Object.entries({ tills: 16, orders: 16, prices: 0 }),
+    routes: ["sell", "tip", "tipLater"].map((name) => [name, [[0, route]]]),
+  });
+  const Stored = rowType({ name: new Utf8(), value: new Utf8() }, { key: "name" });
+  const replace = (tx: TransactionContext) => {
+    for (let number = 0; number < 16; number++)
+      tx.table(`\0khonsu\0khonsu.deployment.v1\x0016.${number}`, Stored).upsert({ name: "last", value });
+  };
+  await runtime.settle(subject.store.transact(replace));
+  await runtime.elapse(1000);
+  subject.stopShard();
+  const { running } = await start(shopApp(), subject);
+  expect(await runtime.settle(running.anonymous.till({ shop }))).toBe(0);
 });

@@ -44,6 +44,9 @@ export class AppLog {
       case "slow":
         this.warn(`the function ${event.name} is slow`, { milliseconds: Math.round(event.milliseconds) });
         break;
+      case "resumed":
+        this.#log.warn({}, "a shard does not respond, so the app continues as it was last deployed");
+        break;
       case "migrated":
         this.#log.info({ migration: event.name }, "a migration has run");
     }

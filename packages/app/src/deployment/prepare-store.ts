@@ -15,6 +15,7 @@ import { DEFAULT_CALLER } from "../jobs/job-locations.ts";
 import { recordedRoutes, recordRoutes, refuseLostKeys } from "../jobs/job-moves.ts";
 import { readState } from "../jobs/job-settings.ts";
 import { isJobTarget, JobWriter, jobNamesOf } from "../jobs/job-writer.ts";
+import { openPartitionJobs } from "../jobs/partition-jobs.ts";
 import { addRecurringJobs, recurringOf } from "../jobs/recurring.ts";
 import { type RoutedApp, routeApp } from "../partition-routes.ts";
 import { hasPlaceholders } from "../route.ts";
@@ -70,6 +71,7 @@ export async function prepareStore(
   }, SERIALIZABLE);
   if (!hasJobs) return routed;
   await recordRoutes(routed, store, environment);
+  await openPartitionJobs(routed, store);
   await store.transact(async (tx) => {
     const recurring = recurringOf(routed, (await readState(tx)).settings);
     await addRecurringJobs(tx, routed, recurring, environment);

@@ -58,6 +58,16 @@ export class OutcomeRoutes {
     await this.#extend([this.#fix, this.#prolongIn(ROUTES)]);
   }
 
+  /** What `resume` needs, as plain data. */
+  get periods(): readonly (readonly [name: string, periods: readonly Period[]])[] {
+    return Array.from(this.#fixed, ([name, { periods }]) => [name, periods]);
+  }
+
+  /** AP-58: in place of `open`, continues like an idle version of the same app that had these periods. */
+  resume(all: OutcomeRoutes["periods"]): void {
+    this.#fixed = new Map(all.map(([name, periods]) => [name, { until: 0, periods }]));
+  }
+
   /**
    * The route as the function has named it, before arguments are filled in. Undefined if the store has
    * failed, or the clock has gone back.

@@ -22,7 +22,7 @@ import {
 } from "./job-settings.ts";
 import { JobSlots } from "./job-slots.ts";
 import type { JobSteps } from "./job-steps.ts";
-import { type DueJob, READING } from "./job-table.ts";
+import { type DueJob, jobTableOf, READING } from "./job-table.ts";
 import { addRecurringJobs, brokenRecurringJobs, recurringOf } from "./recurring.ts";
 
 export interface JobRunnerOptions {
@@ -47,7 +47,7 @@ interface ReadTable extends DueJobs {
   readonly settings: JobSettings;
 }
 
-/** The tables that are read at a time. */
+/** The tables that are read at a time. If a shard may be down, each one has this limit (AP-59). */
 const READS_MAX = 8;
 /** A change of a table is followed after this many milliseconds, so a busy route is not read for each. */
 const CHANGE_MS = 10;
@@ -197,13 +197,29 @@ export class JobRunner {
     const [next] = this.#waitingSingly;
     if (this.#single === undefined && next !== undefined && this.#waitingSingly.delete(next))
       this.#stale.add(next);
-    for (const route of this.#stale) {
-      if (this.#reading.size >= READS_MAX) break;
-      if (!this.#reading.has(route)) void this.#visit(route);
-    }
+    this.#visitStale();
     // An idle runner must not keep its process alive.
     if (this.#wakeAt.size === 0) this.#timer.clear();
   };
+
+  #visitStale(): void {
+    const { store } = this.steps;
+    // The shards that a node leads are up.
+    const mayMeetOutage = store.shardOf !== undefined && this.#options.isOwn === undefined;
+    const reads = new Map<number, number>();
+    const takeRead = (route: string): boolean => {
+      const shard = mayMeetOutage ? store.shardOf!(jobTableOf(route)) : 0;
+      const count = reads.get(shard) ?? 0;
+      reads.set(shard, count + 1);
+      return count < READS_MAX;
+    };
+    for (const route of this.#reading) takeRead(route);
+    for (const route of this.#stale) {
+      if (this.#reading.has(route)) continue;
+      if (takeRead(route)) void this.#visit(route);
+      else if (!mayMeetOutage) break;
+    }
+  }
 
   async #visit(route: string): Promise<void> {
     this.#stale.delete(route);

@@ -8,6 +8,7 @@ import { JobRunner } from "./job-runner.ts";
 import type { JobSteps } from "./job-steps.ts";
 import { routesWithJobs } from "./job-table.ts";
 import type { AddedJob } from "./job-writer.ts";
+import { partitionRoutesOf } from "./partition-jobs.ts";
 
 /** The pause between two listings, in milliseconds. */
 const LISTING_MS = 10_000;
@@ -23,6 +24,7 @@ export class StoreJobs {
   constructor(steps: JobSteps) {
     this.#runner = new JobRunner(steps);
     this.onAdded = ({ dueAt, route }) => this.#runner.expect(route, +dueAt);
+    this.#readPartitions();
     void this.#list();
   }
 
@@ -45,9 +47,16 @@ export class StoreJobs {
     } catch (error) {
       if (isKhonsuError(error, "KHONSU_STORE_CLOSED")) return void this.close();
       if (!this.#isClosed && !isOutage(error)) onEvent({ kind: "storeFailed", error });
+      this.#readPartitions();
     }
     if (!this.#isClosed) this.#cancel = scheduleInBackground(runtime, pauseMs, this.#list);
   };
+
+  /** AP-59: a listing needs every shard, whereas these routes are known. */
+  #readPartitions(): void {
+    const { app, store } = this.#runner.steps;
+    if (store.shardOf !== undefined) for (const route of partitionRoutesOf(app)) this.#runner.read(route);
+  }
 }
 
 /** The timer does not keep the process alive, so a script that has no job left ends without `close`. */
