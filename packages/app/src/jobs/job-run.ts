@@ -394,7 +394,7 @@ function attemptsOf({ attempts = ATTEMPTS_DEFAULT }: AppFunction): number {
   return attempts;
 }
 
-/** The first interruption may be another job's fault, so it costs no attempt. One attempt stays one, though. */
+/** The first interruption may be another job's fault, so it costs no attempt. A single attempt stays one. */
 function runsOf(definition: AppFunction, job: DueJob): number {
   const attempts = attemptsOf(definition);
   return attempts > 1 && wasInterrupted(job) ? attempts + 1 : attempts;
