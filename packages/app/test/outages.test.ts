@@ -51,6 +51,7 @@ function shopApp({ migrations = [FILL], route = "tills({shop})" } = {}) {
       run: async ({ tables }, { shop }) => (await tables.tills.get(shop))?.cents ?? 0,
     }),
     price: query({ ...ofShop, run: async ({ tables }) => (await tables.prices.get("tea"))!.cents }),
+    priceCount: query({ access: "public", run: ({ tables }) => tables.prices.count() }),
     total: query({
       access: "public",
       run: async ({ tables }) => (await tables.tills.page()).rows.reduce((sum, { cents }) => sum + cents, 0),
@@ -153,6 +154,17 @@ test("AP-56: a stale subscription whose data has not changed says when it is cur
   expect(total.states).toEqual([0, "stale 0", 0]);
 });
 
+test("AP-56: a subscription without a route moves to another copy of its table", async () => {
+  using subject = await open(0);
+  const page = (await start(shopApp(), subject)).running.as({ id: "ann" });
+  const count = shown();
+  page.priceCount.subscribe(undefined, count.listener);
+  await subject.runtime.elapse(1000);
+  subject.stopShard();
+  await subject.runtime.elapse(40_000);
+  expect(count.states).toEqual([1, "stale 1", 1]);
+});
+
 function saleOf(subject: Parameters<typeof wallClockOf>[0], shop: number) {
   const caller = { kind: "anonymous" } as const;
   return { name: "sell", args: JSON.stringify({ shop }), caller, id: newCallId(wallClockOf(subject)) };
@@ -225,7 +237,7 @@ test("AP-58: a stored deployment of format 1 is resumed", async () => {
   await runtime.settle((await start(shopApp(), subject)).running.close());
   const route = "\0khonsu\x0016 tills({shop})";
   const value = JSON.stringify({
-    declarations: "7442d3ec328ea6d9c371f89cb33c239bc731391a590c63ebee06d8f6ce5e39c1",
+    declarations: "1f82a41dd31b2c22e72e204bfdd18abc78ec6199c43fc6392358c6eb47ba83bb",
     partitions: Object.entries({ tills: 16, orders: 16, prices: 0 }),
     routes: ["sell", "tip", "tipLater"].map((name) => [name, [[0, route]]]),
   });

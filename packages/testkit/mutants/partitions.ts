@@ -106,7 +106,7 @@ const mutants: readonly Mutant[] = [
     trial: shardsTrial,
     description: "Every transaction reads copy 0.",
     file: cluster("session/partitions/layouts.ts"),
-    search: "return this.nearby(layout) ?? layout.keys.find(isRead) ?? layout.keys[0]!;",
+    search: "return this.nearby(layout) ?? layout.keys.find(isRead) ?? this.#choose(layout);",
     replace: "return layout.keys[0]!;",
   },
   {

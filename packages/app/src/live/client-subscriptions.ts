@@ -104,6 +104,6 @@ export class ClientSubscriptions<K> implements Rounds {
   }
 }
 
-function isToRun({ isDue, standing }: Subscription): boolean {
-  return isDue && standing !== "stale";
+function isToRun({ isDue, state }: Subscription): boolean {
+  return isDue && state !== "stale";
 }

@@ -24,8 +24,8 @@ export async function findMoment(
   isStrict: boolean,
   runtime: Runtime,
 ): Promise<Moment> {
-  const lagging = new Set(subscriptions.filter(({ standing }) => isStrict || standing === "lagging"));
-  for (const each of lagging) if (each.standing === "lagging") each.standing = "current";
+  const lagging = new Set(subscriptions.filter(({ state }) => isStrict || state === "lagging"));
+  for (const each of lagging) if (each.state === "lagging") each.state = "current";
   const changing = new Set<Subscription>();
   for (let attempts = 1; ; attempts++) {
     for (const each of subscriptions) if (each.isDue) changing.add(each);
@@ -45,7 +45,7 @@ export async function findMoment(
 }
 
 function served(subscriptions: Iterable<Subscription>): Subscription[] {
-  return [...subscriptions].filter(({ standing }) => standing === "current");
+  return [...subscriptions].filter(({ state }) => state === "current");
 }
 
 function olderIn(moment: Moment): Subscription[] {

@@ -19,10 +19,10 @@ export interface SubscriptionTarget {
 }
 
 /** "lagging": it is served again, but its result may lack mutations that have had their replies. */
-type Standing = "current" | "stale" | "lagging";
+type SubscriptionState = "current" | "stale" | "lagging";
 
 export class Subscription {
-  standing: Standing = "current";
+  state: SubscriptionState = "current";
   /** Undefined until the first run has ended, and once the subscription has. */
   result: QueryResult | "waits" | undefined = undefined;
   /** Whether the query has to run again. */
@@ -65,7 +65,7 @@ export class Subscription {
     this.#target.source.onClose.delete(this.#onClose);
     this.#target = { ...this.#target, ...changes };
     this.#target.source.onClose.add(this.#onClose);
-    if (this.result === undefined || this.standing === "stale") this.#start();
+    if (this.result === undefined || this.state === "stale") this.#start();
     else {
       this.#isRetargeted = this.isDue = true;
       this.#onEvent(true);
@@ -94,7 +94,7 @@ export class Subscription {
 
   /** Passes the replies that differ from the last ones to the listener. */
   send(result: QueryResult | "waits"): void {
-    if (this.#run === undefined || this.standing !== "current") return;
+    if (this.#run === undefined || this.state !== "current") return;
     const sent = this.#sent;
     const replies =
       result === "waits" ? this.#target.request.parts.map((_, i) => sent?.[i] ?? "") : result.replies;
@@ -103,9 +103,9 @@ export class Subscription {
     if (this.#listener.takesAbbreviations && last >= 0 && last < replies.length - 1 && changed[last] !== "")
       changed[last] = abbreviated(replies[last]!, sent![last]!);
     this.#sent = replies;
-    const isNews = this.#isShownStale || sent?.length !== replies.length;
+    const mustTell = this.#isShownStale || sent?.length !== replies.length;
     this.#isShownStale = false;
-    if (isNews || changed.some((reply) => reply !== "")) this.#listener.onReplies(changed);
+    if (mustTell || changed.some((reply) => reply !== "")) this.#listener.onReplies(changed);
   }
 
   end(reply: string): void {
@@ -141,7 +141,7 @@ export class Subscription {
 
   #onChange(): void {
     this.isDue = true;
-    if (this.standing !== "stale") this.#onEvent(false);
+    if (this.state !== "stale") this.#onEvent(false);
     // After a change the store no longer waits for the shard, so only a run can notice its return.
     else if (this.#running === undefined) void this.run(false);
   }
@@ -151,7 +151,7 @@ export class Subscription {
     this.result = result;
     this.#running?.resolve();
     this.#running = undefined;
-    if (this.standing === "stale") this.#rejoin();
+    if (this.state === "stale") this.#rejoin();
     else if (!isExpected) this.#onEvent(true);
   }
 
@@ -162,17 +162,18 @@ export class Subscription {
   }
 
   #leaveRounds(): void {
-    this.standing = "stale";
+    this.state = "stale";
     this.#isShownStale = true;
     // The run continues, but no round waits for it.
     this.#running?.resolve();
-    if (this.isDue) this.#onChange();
     this.#listener.onConnectionChange(false);
+    // A new run may do without the shard, as one does that takes another copy of a table (PT-16).
+    if (this.#running === undefined) void this.run(true);
   }
 
   #rejoin(): void {
-    if (this.standing !== "stale" || !this.#isConnected || this.#running !== undefined) return;
-    this.standing = "lagging";
+    if (this.state !== "stale" || !this.#isConnected || this.#running !== undefined) return;
+    this.state = "lagging";
     this.#onEvent(true);
   }
 

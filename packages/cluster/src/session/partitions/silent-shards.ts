@@ -8,10 +8,18 @@ import { codeOf } from "@khonsu/core/errors";
 import type { PartitionLayout } from "@khonsu/core/tables";
 import { ClusterError } from "../../errors.ts";
 import { within } from "../../time/pause.ts";
-import type { ClusterState } from "../cluster-state.ts";
-import { readNewestRows } from "../newest-reads.ts";
+import { readNewestRows, type ShardRequester } from "../newest-reads.ts";
+import type { ShardClient } from "../reported-versions.ts";
+import type { KnownTables } from "../tables/known-tables.ts";
 import { metadataRead } from "../tables/table-reads.ts";
 import type { ChosenCopy } from "./layouts.ts";
+
+/** The part of a transaction's state that is used here. */
+interface SearchingState extends ShardRequester {
+  readonly host: ShardClient & { readonly known: KnownTables };
+  readonly consistency: string;
+  readonly isManaged: boolean;
+}
 
 /** How long one shard has to respond before all others are asked too. */
 const RESPONSE_MS = 100;
@@ -38,7 +46,7 @@ export function searchingIfSilent<T>(
 }
 
 /** @param response from the shard of the copy */
-export function orOtherCopy<T>(state: ClusterState, copy: ChosenCopy, response: Promise<T>): Promise<T> {
+export function orOtherCopy<T>(state: SearchingState, copy: ChosenCopy, response: Promise<T>): Promise<T> {
   const { runtime, shards } = state.host;
   return searchingIfSilent(runtime, response, async (giveUp) => {
     copy.responding ??= responding(state, copy.layout).catch(() => copy.key);
@@ -55,7 +63,7 @@ export function orOtherCopy<T>(state: ClusterState, copy: ChosenCopy, response: 
  * A partition whose shard is up. The requests are no reads of the transaction, which would have to wait for
  * a shard that is down.
  */
-export async function responding(state: ClusterState, { keys }: PartitionLayout): Promise<string> {
+export async function responding(state: SearchingState, { keys }: PartitionLayout): Promise<string> {
   const { known, runtime, shards } = state.host;
   const byShard = new Map(keys.map((key) => [shards.placement.shardOf(key), key]));
   // These requests need a quorum, which a stale read must not wait for (TX-34).

@@ -349,9 +349,12 @@ export const PARTITION_CASES: Cases = {
     ];
     for (const body of violations) await rejectsWith(stores.settle(stores.second.transact(body)), VIOLATED);
     await run(stores, (tx) => tx.table("shops", Shop).delete(3));
+    const lines = (await rowsIn(stores, "lines")) as { readonly id: number }[];
+    // In a cluster the second partition has a range of its own (TB-31).
+    assert.ok(lines[1]!.id > 1);
     assert.deepEqual(
-      await rowsIn(stores, "lines"),
-      [1, 2].map((id) => ({ id, shop: id, sku: "tea" })),
+      lines,
+      [1, lines[1]!.id].map((id, i) => ({ id, shop: i + 1, sku: "tea" })),
     );
     const Event = rowType({ id: uuid() }, { key: "id", partitionBy: ["id"] });
     const id = await run(stores, (tx) => tx.table("events", Event).insert({}));
