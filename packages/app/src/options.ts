@@ -54,7 +54,7 @@ export type AppEvent =
   | { readonly kind: "hookFailed"; readonly name: string; readonly error: unknown }
   | { readonly kind: "storeFailed"; readonly error: unknown }
   | { readonly kind: "slow"; readonly name: string; readonly milliseconds: number }
-  /** A mutation on the route of a partition has needed another shard, and so runs outside its batch. */
+  /** A mutation on the route of a partition has needed another shard, and so has left its batch. */
   | { readonly kind: "crossedShards"; readonly name: string }
   /** A shard is down, so the app has started as it was last deployed, and has declared nothing. */
   | { readonly kind: "resumed" }

@@ -58,6 +58,12 @@ export function valuesOfRoute(route: string, text: string | undefined): string[]
   });
 }
 
+/** Like `valuesOfRoute`, for a stored route. There are none unless its arguments name a partition. */
+export function valuesOfCall(stored: string, text: string | undefined): string[] {
+  if (!isPartitionRoute(stored) || isPartitionKey(stored)) return [];
+  return valuesOfRoute(withoutPartitionCount(stored).route, text);
+}
+
 /** The arguments that a placeholder can stand for. */
 export function routableArguments(text: string | undefined): Map<string, unknown> {
   const args = text?.startsWith("{") ? parsed(text) : null;

@@ -96,6 +96,24 @@ test("a new route does not apply to the ids that a running version has fixed", a
   for (const { running } of [old, next]) expect(await send(subject, running, request)).toBe(1);
 });
 
+test("in a cluster, a new route applies within seconds, and a call sent across the change runs once", async () => {
+  await using subject = await cluster();
+  const old = await start(counterOn("old"), subject);
+  const requests = [requestOf(subject)];
+  await send(subject, old.running, requests[0]!);
+  const next = await start(counterOn("new"), { ...subject, store: subject.nodes.node(2).session() });
+  for (let seconds = 1; seconds <= 60; seconds++) {
+    await subject.runtime.elapse(1000);
+    requests.push(requestOf(subject));
+    for (const { running } of seconds % 2 === 0 ? [old, next] : [next, old])
+      for (const number of [seconds, seconds + 1])
+        expect(await send(subject, running, requests[number - 1]!)).toBe(number);
+    if (seconds === 12) expect(await hasOutcomes(subject, "new")).toBe(true);
+  }
+  const stored = subject.store.transact((tx) => tx.table("khonsu.routes.v1").get("count"));
+  expect(JSON.parse((await subject.runtime.settle(stored))!.periods as string)).toHaveLength(2);
+});
+
 describe("AP-36: while the table of the routes cannot be reached", () => {
   /** A store whose transactions hang once they use a table that is down. */
   function without({ store }: TestStore, isDown: (table: string) => boolean): TestStore["store"] {

@@ -55,6 +55,9 @@ export async function start<A extends App>(
 }
 
 /** The result of each call, or the code of its error. */
-export function resultsOf({ runtime }: TestStore, calls: readonly Promise<unknown>[]): Promise<unknown[]> {
+export function resultsOf(
+  { runtime }: Pick<TestStore, "runtime">,
+  calls: readonly Promise<unknown>[],
+): Promise<unknown[]> {
   return runtime.settle(Promise.all(calls.map((call) => call.catch((error) => error.code))));
 }

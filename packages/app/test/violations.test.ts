@@ -73,7 +73,12 @@ describe.each(STORES)("on %s", (_, open) => {
       }),
     });
     const api = (await start(definition, on)).running.internal;
-    // The first key of a sequence takes a commit of its own.
+    // A call that needs a reservation of keys leaves its batch, and the first reservations are small.
+    for (let count = 0; count < 7; count++)
+      await finished(
+        on,
+        api.perform(1).catch(() => {}),
+      );
     await finished(on, api.perform(0));
     return { ...on, api };
   }

@@ -57,7 +57,7 @@ export {
 } from "./engine/row-buffer.ts";
 export { RowStore } from "./engine/rows/row-store.ts";
 export { Table } from "./engine/table.ts";
-export { completeRow, entryOf, type Found, keyOf, type TableReader } from "./engine/table-reader.ts";
+export { cellsOf, completeRow, entryOf, type Found, keyOf, type TableReader } from "./engine/table-reader.ts";
 export { storedChunkRowsFor, TableView } from "./engine/table-view.ts";
 export type { UndoPiece } from "./engine/undo/packed-undo.ts";
 export type { PlainValue, Value } from "./engine/value.ts";

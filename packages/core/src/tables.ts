@@ -53,8 +53,10 @@ export {
 export {
   aboveStored,
   internalsOf,
+  type RemoteAccess,
   type TransactionInternals,
   verifyReferences,
+  type Wait,
 } from "./row-api/transaction-internals.ts";
 export {
   columnsOfKey,

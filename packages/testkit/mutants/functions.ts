@@ -168,8 +168,8 @@ const inTests: readonly Mutant[] = [
     name: "ap-15-period-rewritten",
     description: "A new route also applies to the ids for which the former one was fixed.",
     file: app("execution/outcome-routes.ts"),
-    search: "[from, route] as Period",
-    replace: "[Math.min(now, from), route] as Period",
+    search: "[start, route] as Period",
+    replace: "[Math.min(start, from), route] as Period",
   },
 ];
 

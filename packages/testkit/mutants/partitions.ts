@@ -4,6 +4,9 @@ import { type Mutant, type MutantSuite, type MutantTrial, testTrial } from "../s
 
 const core = (file: string) => `packages/core/src/${file}`;
 const cluster = (file: string) => `packages/cluster/src/${file}`;
+const app = (file: string) => `packages/app/src/${file}`;
+const locksTrial = testTrial("app", "test/locks.test.ts");
+const crossingTrial = testTrial("app", "test/crossing.test.ts");
 const vectorTrial = testTrial("core", "src/table/partition-hash.test.ts");
 const shardsTrial = testTrial("cluster", "test/simulated/partitions.test.ts");
 const clusterTrial = testTrial("testkit", "src/transaction-suite/cluster.slow.test.ts", "PT-");
@@ -167,6 +170,78 @@ const mutants: readonly Mutant[] = [
     file: core("partitions/partitioned-store.ts"),
     search: "return this.#inEach(layout, keys, (key) => guards.guardRange(key, range));",
     replace: "return this.#inEach(layout, keys.slice(0, 1), (key) => guards.guardRange(key, range));",
+  },
+  {
+    name: "tx-72-locked-read-untested",
+    description: "A call reads a local row or range that a prepared transaction writes.",
+    file: cluster("session/tables/locked-table.ts"),
+    search: "this.#locks.holderAgainstRead(this.#key, read)",
+    replace: "undefined",
+    trial: locksTrial,
+  },
+  {
+    name: "tx-72-locked-write-untested",
+    description: "A call stays in its batch although it writes a locked row.",
+    file: cluster("session/tables/local-table.ts"),
+    search: "this.#locked?.checkWrite(row);",
+    replace: "",
+    trial: locksTrial,
+  },
+  {
+    name: "tx-72-batch-waits-for-sequence",
+    description: "A call waits for a reservation within its batch.",
+    file: core("rules/transaction-sequences.ts"),
+    search: "this.#tables.leaveUntil !== undefined && !guards.dependsOn(SEQUENCES)",
+    replace: "guards === undefined",
+    trial: locksTrial,
+  },
+  {
+    name: "tx-67-decided-version-kept",
+    description: "A session keeps a version of a table after a prepared writer of it is decided.",
+    file: cluster("replica/shard-replica.ts"),
+    search: "writers.every((id) => machine.preparedAs(id) !== undefined)",
+    replace: "true",
+    trial: locksTrial,
+  },
+  {
+    name: "ap-4-batch-waits-for-advisory-lock",
+    description: "A batch waits for an advisory lock as long as any other transaction.",
+    file: app("execution/batch-run.ts"),
+    search: "? LOCK_WAIT_MS : undefined",
+    replace: "? undefined : undefined",
+    trial: locksTrial,
+  },
+  {
+    name: "ap-60-third-shard-in-batch",
+    description: "A call of a crossing batch may use any shard.",
+    file: cluster("session/confinement.ts"),
+    search: "shard === this.otherShard ||",
+    replace: "this.otherShard !== undefined ||",
+    trial: crossingTrial,
+  },
+  {
+    name: "ap-60-outcome-not-stored",
+    description: "A crossing batch stores no outcomes.",
+    file: app("execution/batch.ts"),
+    search: "environment);\n          if (key !== undefined)",
+    replace: "environment);\n          if (key !== undefined && !isCrossing)",
+    trial: crossingTrial,
+  },
+  {
+    name: "ap-61-holds-outlast-outage",
+    description: "Local calls keep waiting for a crossing batch that is slow.",
+    file: app("execution/crossing-queue.ts"),
+    search: "() => this.#onSlow()",
+    replace: "() => {}",
+    trial: crossingTrial,
+  },
+  {
+    name: "ap-61-no-holds",
+    description: "A crossing call takes no hold.",
+    file: app("execution/crossing-queue.ts"),
+    search: "if (this.#isHolding) this.holders.add(call);",
+    replace: "",
+    trial: crossingTrial,
   },
 ];
 

@@ -106,15 +106,15 @@ const mutants: readonly Mutant[] = [
     name: "tb-8-range-not-locked",
     description: "A prepared transaction does not lock the range that it has read.",
     file: cluster("shard/lock-table.ts"),
-    search: "read.key === key && affects!(read)",
+    search: "read.key === key && affects(read)",
     replace: "read.key !== key",
   },
   {
     name: "tb-8-prepared-row-enters",
     description: "A range is certified although a prepared row enters it.",
     file: cluster("shard/lock-table.ts"),
-    search: "held.affects!(read)",
-    replace: "held === undefined",
+    search: "this.#footprints.get(id)!.affects!(read)",
+    replace: "read === undefined",
   },
   {
     name: "tb-9-no-cursor",

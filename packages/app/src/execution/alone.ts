@@ -18,14 +18,7 @@ import {
 } from "./call.ts";
 import type { Environment } from "./environment.ts";
 import { holdPosition } from "./hold-position.ts";
-import {
-  expiredReply,
-  type OutcomeKey,
-  readOwnRow,
-  readThreshold,
-  windowOf,
-  writeOwnRow,
-} from "./outcomes.ts";
+import { OwnRowOutcomes } from "./own-row-outcomes.ts";
 import { StuckError } from "./stuck-calls.ts";
 import { isolate } from "./supervisor.ts";
 
@@ -118,10 +111,11 @@ export class AloneRunner {
       return await this.#store.transact(async (tx) => {
         const { route } = call.definition;
         if (isPartitionRoute(route)) internalsOf(tx).routeTo?.(routeFor(route, call.args));
-        const stored = outcome && (await this.#storedReply(tx, outcome));
+        const outcomes = outcome && new OwnRowOutcomes(outcome.route, tx, this.#environment);
+        const stored = outcomes && (await outcomes.find(outcome.key));
         if (stored !== undefined) return stored;
         const reply = await body(tx);
-        if (outcome !== undefined) writeOwnRow(tx, outcome, reply);
+        outcomes?.add(outcome!.key, reply);
         tx.onCommit(() => {
           committed = reply;
         });
@@ -135,12 +129,6 @@ export class AloneRunner {
     } finally {
       this.#running.delete(controller);
     }
-  }
-
-  async #storedReply(tx: TransactionContext, outcome: OutcomeKey): Promise<string | undefined> {
-    const threshold = await readThreshold(tx, outcome.route);
-    const isExpired = windowOf(outcome.key) <= threshold;
-    return isExpired ? expiredReply(this.#environment.wallClock(), threshold) : readOwnRow(tx, outcome);
   }
 
   #storeFailed({ definition }: Call, error: unknown): string {

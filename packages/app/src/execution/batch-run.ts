@@ -12,6 +12,7 @@
  *    take calls from the queue nor return any.
  */
 import type { TransactionContext } from "@khonsu/core";
+import { isPartitionRoute } from "../route.ts";
 import { BatchAttempt, type BatchedCall } from "./batch.ts";
 import { type AppStore, BATCH_RETRIES, SERIALIZABLE } from "./call.ts";
 import type { PreviousBatch } from "./open-batch.ts";
@@ -22,9 +23,12 @@ export interface CallSupply<C> {
   /** @param earlier the batches that commit before these calls if they do */
   take(earlier: readonly object[], countMax: number): C[];
   putBack(calls: readonly C[]): void;
-  /** Called when an attempt is about to commit. */
-  onExecuted(attempt: BatchAttempt): void;
+  /** Called when an attempt is about to commit these calls. */
+  onExecuted(attempt: BatchAttempt, calls: readonly C[]): void;
 }
+
+/** AP-4: the holder of an advisory lock may be a call that waits for another shard. In milliseconds. */
+const LOCK_WAIT_MS = 25;
 
 export class BatchRun<C extends BatchedCall> {
   /** Those that the batch has at present. */
@@ -55,6 +59,7 @@ export class BatchRun<C extends BatchedCall> {
       maxRetries: BATCH_RETRIES,
       timeout: this.#logs.environment.limits.timeoutMs,
       after: previous?.prediction,
+      lockWaitMs: this.calls.some(({ route }) => isPartitionRoute(route)) ? LOCK_WAIT_MS : undefined,
     };
     let failure: { readonly error: unknown } | undefined;
     try {
@@ -76,12 +81,12 @@ export class BatchRun<C extends BatchedCall> {
     this.#supply.putBack(this.calls.filter((_, i) => replies[i] === undefined));
     this.calls = this.calls.filter((_, i) => replies[i] !== undefined);
     this.replies = replies.filter((reply) => reply !== undefined);
-    this.#supply.onExecuted(attempt);
+    this.#supply.onExecuted(attempt, this.calls);
   }
 
   async #runAhead(tx: TransactionContext): Promise<BatchAttempt> {
     const { limits, nextTurn } = this.#logs.environment;
-    const attempt = new BatchAttempt(tx, this.#logs, this.#previous);
+    const attempt = new BatchAttempt(tx, this.#logs, { after: this.#previous });
     this.#stage = "sequential";
     await attempt.run(this.calls);
     await this.#previous!.ended;

@@ -8,20 +8,13 @@ import { isKhonsuError } from "@khonsu/core";
 import type { Position } from "../order/position.ts";
 import { OUT_OF_ORDER } from "../reply.ts";
 import type { AloneRunner } from "./alone.ts";
-import { ALONE, type BatchedCall, STALLED, STUCK } from "./batch.ts";
+import { ALONE, STALLED, STUCK } from "./batch.ts";
 import { BatchRun, type CallSupply } from "./batch-run.ts";
 import { type AppStore, type Call, IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./call.ts";
 import type { Environment } from "./environment.ts";
+import { EvictedCalls, type QueuedCall } from "./evicted-calls.ts";
 import { OpenBatch, type PreviousBatch } from "./open-batch.ts";
 import { OutcomeLogs } from "./outcome-logs.ts";
-
-interface QueuedCall extends BatchedCall {
-  /** In the order of arrival. */
-  readonly number: number;
-  /** By the runtime's clock, less the time that stuck calls have taken. */
-  readonly expiresAt: number;
-  readonly resolve: (reply: string) => void;
-}
 
 interface UnfinishedCall {
   readonly reply: Promise<string>;
@@ -34,7 +27,7 @@ const JOBS_FIRST_EVERY = 4;
 export class MutationQueue {
   readonly #logs: OutcomeLogs;
   readonly #store: AppStore;
-  readonly #alone: AloneRunner;
+  readonly #evicted: EvictedCalls;
   readonly #environment: Environment;
   /** Oldest first. */
   #waiting: QueuedCall[] = [];
@@ -43,6 +36,7 @@ export class MutationQueue {
   #draining: Promise<void> | undefined = undefined;
   #onChange: (() => void) | undefined = undefined;
   #arrivals = 0;
+  #replies = 0;
   #isClosed = false;
   /** When the last call was added, by the runtime's clock. */
   #usedAt = 0;
@@ -51,7 +45,15 @@ export class MutationQueue {
   constructor(store: AppStore, alone: AloneRunner, environment: Environment) {
     this.#logs = new OutcomeLogs(store, environment);
     this.#store = store;
-    this.#alone = alone;
+    this.#evicted = new EvictedCalls(store, this.#logs, alone, {
+      reply: (call, reply) => this.#reply(call, reply),
+      putBack: (calls) => {
+        this.#putBack(calls);
+        this.#wake();
+      },
+      wake: this.#wake,
+      replyCount: () => this.#replies,
+    });
     this.#environment = environment;
   }
 
@@ -76,19 +78,23 @@ export class MutationQueue {
 
   /** Whether the queue has had no call since this time of the runtime's clock, and has none now. */
   isIdleSince(time: number): boolean {
-    return this.#usedAt < time && this.#draining === undefined && this.#waiting.length === 0;
+    return this.#usedAt < time && this.#draining === undefined && this.#replies === this.#arrivals;
   }
 
   /** Finishes the current batch, and refuses the other calls. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    const closing = this.#evicted.close();
     this.#wake();
+    await closing;
     await this.#draining;
   }
 
   #reply(call: QueuedCall, reply: string): void {
     if (call.outcome !== undefined) this.#open.delete(call.outcome.key);
+    this.#replies++;
     call.resolve(reply);
+    if (this.#evicted.release(call)) this.#wake();
   }
 
   #enqueue(call: Call, route: string): Promise<string> {
@@ -98,7 +104,6 @@ export class MutationQueue {
     this.#usedAt = runtime.now();
     const expiresAt = this.#usedAt - stuck.lostMs + limits.timeoutMs;
     return new Promise((resolve) => {
-      const isEvicted = false;
       this.#waiting.push({
         id,
         name,
@@ -114,7 +119,11 @@ export class MutationQueue {
         position,
         onFailure,
         route,
-        isEvicted,
+        isEvicted: false,
+        remote: undefined,
+        wait: undefined,
+        waitCount: 0,
+        tenant: undefined,
         number: this.#arrivals++,
         expiresAt,
         resolve,
@@ -169,7 +178,12 @@ export class MutationQueue {
     this.#onChange = undefined;
   }
 
-  #putBack(calls: readonly QueuedCall[]): void {
+  #putBack(returned: readonly QueuedCall[]): void {
+    const calls = returned.filter(({ wait }) => wait === undefined);
+    for (const call of returned) {
+      this.#evicted.release(call);
+      if (call.wait !== undefined) this.#evicted.wait(call);
+    }
     if (calls.length === 0) return;
     const isInOrder = (this.#waiting[0]?.number ?? Number.POSITIVE_INFINITY) > calls.at(-1)!.number;
     this.#waiting = calls.concat(this.#waiting);
@@ -177,26 +191,29 @@ export class MutationQueue {
   }
 
   /**
-   * AP-23: takes the oldest calls that may run. Those that wait for a predecessor stay in their order.
+   * AP-23: takes the oldest calls that may run. Those that wait for a predecessor or a hold stay in their
+   * order.
    *
    * @param earlier the batches that commit before these calls if they do
    */
   #takeBatch(earlier: readonly object[], countMax = this.#environment.limits.batchCallsMax): QueuedCall[] {
     const [batch, blocked]: [QueuedCall[], QueuedCall[]] = [[], []];
     const batches = [batch, ...earlier];
+    const isHeld = this.#evicted.holds();
     let count = 0;
     if (this.#waiting.some(({ isJob }) => isJob)) this.#shareWithJobs();
     for (const call of this.#waiting) {
       if (batch.length === countMax) break;
       count++;
       const { position } = call;
-      const isTaken = position === undefined || position.mayFollow(batches) || this.#isClosed;
-      if (!isTaken && position.previous!.isLost) {
+      const isNext = position === undefined || position.mayFollow(batches) || this.#isClosed;
+      const isTaken = isNext && (this.#isClosed || isHeld?.(call) !== true);
+      if (!isNext && position.previous!.isLost) {
         // Its own position is lost a little later, which wakes its successor.
         this.#reply(call, OUT_OF_ORDER);
         continue;
       }
-      if (!isTaken && position.previous!.includedIn !== blocked)
+      if (!isNext && position.previous!.includedIn !== blocked)
         void position.previous!.changed().then(this.#wake);
       (isTaken ? batch : blocked).push(call);
       if (position !== undefined) position.includedIn = isTaken ? batch : blocked;
@@ -222,7 +239,10 @@ export class MutationQueue {
     const supply: CallSupply<QueuedCall> = {
       take: (earlier, countMax) => this.#withoutExpired(this.#takeBatch(earlier, countMax)),
       putBack: (calls) => this.#putBack(calls),
-      onExecuted: (attempt) => batch?.onExecuted(attempt),
+      onExecuted: (attempt, calls) => {
+        for (const call of calls) this.#evicted.expect(call);
+        batch?.onExecuted(attempt);
+      },
     };
     const run = new BatchRun(this.#withoutExpired(offered), this.#logs, supply, previous);
     const failure = await run.commit(this.#store);
@@ -233,10 +253,10 @@ export class MutationQueue {
     for (const [i, call] of calls.entries()) {
       const reply = replies[i];
       const isReserved = call.outcome === undefined || (failure === undefined && reply === ALONE);
-      const mayRunAlone = call.isEvicted && isReserved && call.position?.previous === undefined;
+      const isInOrder = failure === undefined || call.position?.previous === undefined;
       if (reply && isDoubtful) this.#reply(call, IN_DOUBT);
       else if (reply && failure === undefined) this.#reply(call, reply);
-      else if (mayRunAlone) void this.#alone.run(call).then((own) => this.#reply(call, own));
+      else if (call.isEvicted && isReserved && isInOrder) this.#evicted.run(call);
       else left.push(call);
     }
     return failure === undefined || failure.error === STALLED

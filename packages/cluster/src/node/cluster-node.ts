@@ -141,6 +141,7 @@ export class ClusterNode {
           ? undefined
           : replica?.readLocally(at ?? replica.log.machine.clock, read, epoch);
       },
+      locksOf: (shard) => this.#hosted.get(shard)?.replica.locks,
       predictLocally: (id) =>
         this.#isClosed ? undefined : this.#hosted.get(id.home)?.replica.predictLocally(id),
       onClockSkew: () => this.clock.doubt(),

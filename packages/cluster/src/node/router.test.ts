@@ -54,6 +54,15 @@ test("the known leader is tried first, otherwise this node, otherwise the node t
   expect(asked).toEqual([2]);
 });
 
+test("after a failure, the nodes that have served lately are tried before one that never has", async () => {
+  const { asked, down, router, world } = routerOn({ leader: 3 });
+  await router.ask(0, REQUEST);
+  world.leader = 1;
+  down.add(1);
+  await router.ask(0, REQUEST);
+  expect(asked).toEqual([3, 1, 3]);
+});
+
 test("without any hint this node is tried first", async () => {
   const { asked, router } = routerOn();
   await router.ask(0, REQUEST);

@@ -37,6 +37,7 @@ export interface RouterOptions {
    */
   readonly clockOf?: (shard: number) => CommitTimestamp | undefined;
   readonly readLocally?: LocalRead;
+  readonly locksOf?: ShardAccess["locksOf"];
   readonly predictLocally?: ShardAccess["predictLocally"];
   /** Called when a shard has rejected a timestamp as too far ahead. */
   readonly onClockSkew?: () => void;
@@ -77,11 +78,15 @@ export class Router implements ShardAccess {
   readonly readLocally: LocalRead | undefined;
   /** @internal */
   readonly isLocal = (shard: number): boolean => this.#options.clockOf?.(shard) !== undefined;
+  /** @internal */
+  readonly locksOf: ShardAccess["locksOf"];
   readonly predictLocally: ShardAccess["predictLocally"];
   readonly #options: RouterOptions;
   readonly #totalMs: number;
   /** The node that responded last, by shard. */
   readonly #preferred = new Map<number, number>();
+  /** By node: when it last served a request for any shard, by the runtime's clock. */
+  readonly #servedAt = new Map<number, number>();
   /** The leaders that `leaderOf` does not know, and when each shard may be searched again. */
   readonly #found = new Map<number, { leader: number | undefined; nextSearchAt: number }>();
   #open = new Set<PendingCall>();
@@ -91,6 +96,7 @@ export class Router implements ShardAccess {
 
   constructor(options: RouterOptions) {
     this.readLocally = options.readLocally;
+    this.locksOf = options.locksOf;
     this.predictLocally = options.predictLocally;
     this.#options = options;
     this.#timer = new EarliestTimer(options.runtime, (now) => this.#giveUp(now));
@@ -132,10 +138,11 @@ export class Router implements ShardAccess {
         }
         if (response.kind !== "unavailable") {
           this.#preferred.set(shard, node);
+          this.#servedAt.set(node, runtime.now());
           return response;
         }
         reasons.set(node, response.message);
-        this.#preferred.delete(shard);
+        if (this.#preferred.get(shard) === node) this.#preferred.delete(shard);
         const found = this.#found.get(shard);
         if (found?.leader === node) found.leader = undefined;
         this.#avoided.set(shard, { node, until: runtime.now() + CALL_MS });
@@ -265,7 +272,10 @@ export class Router implements ShardAccess {
     // SH-16: every node responds on behalf of a removed shard.
     if (replicas.length === 0 && self !== undefined && placement.removed?.(shard)) return [self];
     const first = this.#first(shard, replicas, request);
-    return first === undefined ? replicas : [first, ...replicas.filter((node) => node !== first)];
+    // A request that waits for a lock times out on a healthy node too. The next ones must not try a dead one.
+    const servedAt = (node: number) => this.#servedAt.get(node) ?? -1;
+    const others = replicas.filter((node) => node !== first).sort((a, b) => servedAt(b) - servedAt(a));
+    return first === undefined ? others : [first, ...others];
   }
 
   #first(shard: number, replicas: readonly number[], request: ShardRequest): number | undefined {

@@ -5,7 +5,9 @@
  */
 import type { Result, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
+import type { KeyValue } from "@khonsu/core/values";
 import type { KeyPlacement } from "../placement/placement.ts";
+import type { IndexRead } from "../shard/footprint.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { Commitment, RowsRead, ShardTransaction, VersionIdentity } from "../shard/transaction.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
@@ -24,6 +26,8 @@ export interface ShardAccess {
   readonly readLocally?: LocalRead | undefined;
   /** Whether this process has a replica of the shard. @internal */
   readonly isLocal?: ((shard: number) => boolean) | undefined;
+  /** Undefined unless this process has a replica of the shard. @internal */
+  readonly locksOf?: ((shard: number) => LocalLocks | undefined) | undefined;
   /** Undefined unless a replica in this process leads, and has the commit as its next entry. @internal */
   readonly predictLocally?: ((id: TransactionId) => Prediction | undefined) | undefined;
 }
@@ -54,8 +58,26 @@ export interface LocalValue {
   readonly at: CommitTimestamp;
   readonly version: VersionIdentity;
   readonly value: ShardValue;
-  /** False once the replica has given up this version, or its keys. */
+  /** False if a prepared transaction may still change other rows of this version. */
+  readonly isFinal: boolean;
+  /** False once the replica has given up this version or its keys, or has decided such a transaction. */
   isKept(): boolean;
+}
+
+/** The locks that prepared transactions hold in a replica at this moment (TX-7). @internal */
+export interface LocalLocks {
+  /** If it is false, the other methods find no holder for the key. */
+  mayConcern(key: string): boolean;
+  /** @param read undefined for the whole value */
+  holderAgainstRead(key: string, read: RowsRead | undefined): TransactionId | undefined;
+  /** @param affects whether the change of the row affects a range of its table */
+  holderAgainstWrite(
+    key: string,
+    row: KeyValue | null,
+    affects: (read: IndexRead) => boolean,
+  ): TransactionId | undefined;
+  /** Resolves once the transaction is decided, or after about a second. Never rejects. */
+  waitFor(holder: TransactionId): Promise<void>;
 }
 
 export type CommitResult = Result<Commitment, Refusal>;

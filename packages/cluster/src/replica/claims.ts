@@ -13,7 +13,7 @@ import type { Runtime } from "@khonsu/core";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/codec.ts";
-import { estimatedFootprint, type LockFootprint } from "../shard/footprint.ts";
+import { estimatedUses, footprintOf, type LockFootprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { Refusal } from "../shard/refusal.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
@@ -271,7 +271,7 @@ export class Claims {
   }
 
   #footprintOf(transaction: ShardTransaction): LockFootprint {
-    return estimatedFootprint(transaction, this.#log.machine.versions);
+    return footprintOf(estimatedUses(transaction), this.#log.machine.versions);
   }
 
   #noteHolder(claim: Claim, holder: TransactionId): void {

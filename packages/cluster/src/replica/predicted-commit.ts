@@ -40,7 +40,7 @@ export class PredictedCommit implements Prediction {
     const isKept = () => this.hasHeld !== false && before.isKept();
     return install === undefined
       ? { ...before, isKept }
-      : { at: this.timestamp, version: this.timestamp, value: install.value!, isKept };
+      : { ...before, at: this.timestamp, version: this.timestamp, value: install.value!, isKept };
   }
 
   /** @param installed by the next entry; undefined if there is none */

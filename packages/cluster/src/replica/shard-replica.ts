@@ -48,6 +48,7 @@ import { type LogMark, startTime } from "./commit-history.ts";
 import { FeatureSwitch } from "./feature-switch.ts";
 import { type FullNodes, fullMessage } from "./full-nodes.ts";
 import { AdvisoryLocks } from "./locks/advisory-locks.ts";
+import { ReplicaLocks } from "./locks/local-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { TakenDigest } from "./received-digest.ts";
 import type { ShardLog } from "./shard-log.ts";
@@ -120,6 +121,7 @@ export class ShardReplica {
   /** The snapshot leases of long transactions. */
   readonly leases = new SnapshotLeases();
   readonly advisoryLocks: AdvisoryLocks;
+  readonly locks: ReplicaLocks;
   readonly throttle: WriteThrottle;
   /** @internal */
   readonly uploads: UploadService;
@@ -141,6 +143,10 @@ export class ShardReplica {
     this.throttle = new WriteThrottle(options.runtime);
     this.uploads = new UploadService({ ...options, throttle: this.throttle });
     this.advisoryLocks = new AdvisoryLocks(options.runtime);
+    this.locks = new ReplicaLocks({
+      ...options,
+      recover: (id) => this.#clear(id, TIMESTAMP_MAX, false, new PendingResponses(), this.#deadline()),
+    });
     this.#features = new FeatureSwitch(options);
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({
@@ -169,9 +175,13 @@ export class ShardReplica {
     if (found === undefined) return undefined;
     log.loadSampler.note({ keys: [], ranges: [], rows: [read] });
     const { state } = machine.migration;
+    const { value, version, writers } = found;
     const isKept = () =>
-      log.machine === machine && at >= machine.versions.gcThreshold && machine.migration.state === state;
-    return { at, version: found.version, value: found.value, isKept };
+      log.machine === machine &&
+      at >= machine.versions.gcThreshold &&
+      machine.migration.state === state &&
+      (writers.length === 0 || writers.every((id) => machine.preparedAs(id) !== undefined));
+    return { at, version, value, isFinal: writers.length === 0, isKept };
   }
 
   /** See `ShardAccess.predictLocally`. */

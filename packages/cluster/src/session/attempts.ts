@@ -9,7 +9,7 @@ import { ClusterError } from "../errors.ts";
 import { type LockResponse, WATCH_TIMEOUT_MS } from "../ports/messages.ts";
 import type { Prediction } from "../ports/shard-access.ts";
 import type { RowsRead } from "../shard/transaction.ts";
-import { backoff, jittered, pause } from "../time/pause.ts";
+import { backoff, jittered, pause, within } from "../time/pause.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { CommitAttempt } from "./commit/commit-attempt.ts";
@@ -29,6 +29,8 @@ export interface ClusterTransactOptions
     Omit<TransactOptions, "deferrable"> {
   /** A result of `predictCommit`, which the first attempt reads and depends on (TX-70). @internal */
   readonly after?: Prediction | undefined;
+  /** After this many milliseconds, an attempt begins without its advisory lock (AP-4). @internal */
+  readonly lockWaitMs?: number | undefined;
 }
 
 const BACKOFF_CAP_MS = 200;
@@ -146,7 +148,7 @@ export class ClusterAttempts
     let response: LockResponse | undefined;
     try {
       // A claim protects only the reads that follow it.
-      response = await orAbort(this.#awaitLock(former, isClaimNext ? [] : rows));
+      response = await orAbort(this.#awaitLock(former, isClaimNext ? [] : rows, options.lockWaitMs));
       // The wait for the lock may have made a claim necessary.
       const next = nextAttempt(this.#history, this.runtime.now());
       if (next.kind === "claim") {
@@ -164,13 +166,16 @@ export class ClusterAttempts
     return state;
   }
 
-  async #awaitLock(former: ClusterState, rows: readonly RowsRead[]): Promise<LockResponse | undefined> {
+  async #awaitLock(
+    former: ClusterState,
+    rows: readonly RowsRead[],
+    waitMs: number | undefined,
+  ): Promise<LockResponse | undefined> {
     this.#lock ??= new AdvisoryLockClient(this.host);
-    const response = await this.#lock.take(
-      footprintOf(former),
-      prefetchWithLock(former, rows),
-      ownShardOf(former),
-    );
+    const lock = this.#lock;
+    const taking = lock.take(footprintOf(former), prefetchWithLock(former, rows), ownShardOf(former));
+    const giveUp = () => void lock.end();
+    const response = await (waitMs === undefined ? taking : within(this.runtime, waitMs, taking, giveUp));
     if (response?.isGranted !== true) await pause(this.runtime, this.#backoff(this.#history.failures));
     return response;
   }

@@ -32,6 +32,7 @@ import { type FoundCells, type FoundRows, findCells } from "../shard/tables/tabl
 import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import type { Confinement } from "./confinement.ts";
 import type { ReadResponse } from "./first-reads.ts";
 import { Layouts } from "./partitions/layouts.ts";
 import { orOtherCopy } from "./partitions/silent-shards.ts";
@@ -181,8 +182,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   guards: GuardLog | undefined = undefined;
   /** Undefined until it uses a table that may be partitioned. */
   usedLayouts: Layouts | undefined = undefined;
-  /** Set while it must stay in the shard of a partition (AP-48). */
-  confinement: { readonly partition: string; readonly onLeave: () => never } | undefined = undefined;
+  /** Undefined unless calls of an app run in it. */
+  confinement: Confinement | undefined = undefined;
   /** Gets each response that it waits for. A live query reports one that is late (LQ-6). */
   onWait: ((response: Promise<unknown>) => void) | undefined = undefined;
   #rules: TransactionRules | undefined = undefined;
@@ -361,6 +362,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   fetchKey(key: string, needsValue = true): Promise<SeenKey> {
     return this.atOwner(key, async (part) => {
       const { consistency, host, isolation } = this;
+      this.confinement?.checkRead(key);
       const probe = needsValue || consistency === "available" ? undefined : probeVersion(host, part.shard);
       // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
       if (probe !== undefined && consistency === "strict" && isolation !== "read-committed") await probe;
@@ -374,13 +376,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** Called before a key is written, or its shard is asked. */
   checkConfinement(key: string): void {
-    if (this.confinement !== undefined && !this.#isWithinConfinement(key)) this.confinement.onLeave();
-  }
-
-  #isWithinConfinement(key: string): boolean {
-    const { confinement, host } = this;
-    const { placement } = host.shards;
-    return confinement === undefined || placement.shardOf(key) === placement.shardOf(confinement.partition);
+    this.confinement?.checkShard(key);
   }
 
   /** Sends a request to the shard of a key, and to its new shard if the key has moved. */
@@ -541,6 +537,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   #findCells(read: RowsRead): MaybePromise<FoundCells> {
+    this.confinement?.checkRead(read.key, read);
     const local = this.readLocally(read);
     const found = local && findCells(local.value, read);
     if (found !== undefined) {
@@ -565,7 +562,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     if (this.#localStart !== undefined) return this.#localStart.join(shard);
     const isFirst = this.snapshot === undefined && this.reads.requests === 0;
     if (!isFirst || !(this.#reader instanceof FixedSnapshot)) return undefined;
-    if (this.#follows !== undefined || this.prefetch !== undefined || !this.#isWithinConfinement(read.key))
+    if (
+      this.#follows !== undefined ||
+      this.prefetch !== undefined ||
+      this.confinement?.allows(read.key) === false
+    )
       return undefined;
     if (this.consistency === "snapshot") return this.#adoptLocally(read);
     if (shards.isLocal?.(shard) !== true || (this.isReadOnly && !this.#mayBeFresh(shard))) return undefined;
@@ -611,7 +612,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const { snapshot } = this;
     const keys = this.followKeys();
     this.#checkAlive();
-    if (snapshot === undefined || shards.readLocally === undefined || !this.#isWithinConfinement(read.key))
+    if (
+      snapshot === undefined ||
+      shards.readLocally === undefined ||
+      this.confinement?.allows(read.key) === false
+    )
       return undefined;
     const shard = (keys ?? shards.placement).shardOf(read.key);
     const [epoch, prediction] = [keys?.epochOf(shard), this.#follows];
@@ -643,6 +648,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   }
 
   async fetchRows(read: RowsRead): Promise<FoundRows> {
+    this.confinement?.checkRead(read.key, read);
     this.#rowRequests ??= new RowRequests((part, request) => this.fetch(part, request));
     const found = await this.atOwner(read.key, (part) => this.#rowRequests!.read(part, read));
     this.followKeys();

@@ -39,6 +39,7 @@ import {
   notForPartitions,
   ownRowType,
   partitionNameOf,
+  type RemoteAccess,
   type SomeRowType,
   StepVersions,
   type StoredKey,
@@ -50,16 +51,20 @@ import {
   type TransactionRules,
   tableOfKey,
   versionAfterSteps,
+  type Wait,
   wantedOf,
 } from "@khonsu/core/tables";
 import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import type { Prediction } from "../ports/shard-access.ts";
+import type { RowsRead } from "../shard/transaction.ts";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";
 import { validateReads } from "./commit/validate-reads.ts";
+import { Confinement } from "./confinement.ts";
 import { isMarker, valueOfTable } from "./partitions/table-values.ts";
+import { Prefetch } from "./prefetch.ts";
 import { isPresent } from "./read-log.ts";
 import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
@@ -139,10 +144,30 @@ export class ClusterTransaction
   }
 
   /** @internal */
-  routeTo(partition: string, onLeave?: () => never): void {
+  routeTo(partition: string, onLeave?: (access: RemoteAccess) => never, otherShard?: number): void {
     const { count, number } = partitionNameOf(partition)!;
+    const confinement = this.#confinement;
     this.#state.layouts.visit(number, count);
-    this.#state.confinement = onLeave && { partition, onLeave };
+    confinement.partition = partition;
+    confinement.onLeave = onLeave;
+    confinement.otherShard = otherShard;
+  }
+
+  /** @internal */
+  readAhead(accesses: readonly RemoteAccess[]): void {
+    const state = this.#state;
+    const reads = accesses.flatMap(({ read }) => (read ? state.withFormat(read as RowsRead) : []));
+    state.prefetch = new Prefetch(state, [], reads, undefined);
+  }
+
+  /** @internal */
+  insteadOfWaiting(onWait: ((wait: Wait) => never) | undefined): void {
+    this.#confinement.onWait = onWait;
+  }
+
+  get #confinement(): Confinement {
+    this.#state.confinement ??= new Confinement(this.#state.host.shards);
+    return this.#state.confinement;
   }
 
   /** In a rescue, once it has read: the commits that it shows only in part. @internal */
@@ -381,7 +406,12 @@ export class ClusterTransaction
     const state = this.#state;
     if (state.guards === undefined && state.operations.isIdle) return undefined;
     state.checkUsable(this.#scope);
-    const verify = () => (state.guards === undefined ? undefined : state.rules.verify(skipsDeferred));
+    const verify = () => {
+      if (state.guards === undefined) return undefined;
+      const { rules } = state;
+      rules.store.sequences.raiseMarksEarly(rules.store);
+      return rules.verify(skipsDeferred);
+    };
     return state.operations.isIdle
       ? state.withRules(verify)
       : state.operations.modify(

@@ -1,6 +1,7 @@
 /**
  * The keys and rows that an attempt fetches before its body runs: those that the previous attempt has read.
- * Each round trip of a lock's holder delays all transactions that wait for the lock.
+ * Each round trip of a lock's holder delays all transactions that wait for the lock. A batch of calls
+ * likewise fetches what its calls are known to need from another shard (AP-60).
  */
 import { isSameKeyName } from "@khonsu/core/tables";
 import { type AdvisoryLockRequest, LOCK_SHARD } from "../ports/advisory-lock-request.ts";
@@ -21,8 +22,7 @@ export class Prefetch implements PrefetchedReads {
   readonly #found: readonly Promise<FoundRows>[];
 
   /**
-   * @param state has not read anything yet
-   * @param withLock the results for `rows`, if they came with the lock
+   * @param withLock the results for `rows`, if they came with the lock. The state has read nothing then.
    */
   constructor(
     state: ClusterState,
@@ -51,14 +51,21 @@ export class Prefetch implements PrefetchedReads {
   }
 
   row(read: RowsRead): Promise<FoundRows> | undefined {
-    if (read.rows.length !== 1) return undefined;
-    return this.#found.find((_, i) => isSameRow(this.#rows[i]!, read));
+    return this.#found.find((_, i) => isSameRead(this.#rows[i]!, read));
   }
 }
 
-function isSameRow(a: RowsRead, b: RowsRead): boolean {
+function isSameRead(a: RowsRead, b: RowsRead): boolean {
+  const isAlike =
+    a.key === b.key &&
+    (a.query ?? "") === (b.query ?? "") &&
+    a.isCountOnly === b.isCountOnly &&
+    a.changedSince === b.changedSince &&
+    a.rows.length === b.rows.length;
   // Unlike `===`, `includes` finds the key NaN.
-  return a.key === b.key && isSameKeyName(a.keyColumn, b.keyColumn) && b.rows.includes(a.rows[0]!);
+  return (
+    isAlike && isSameKeyName(a.keyColumn, b.keyColumn) && a.rows.every((row, i) => [row].includes(b.rows[i]!))
+  );
 }
 
 /** One read for each row. */

@@ -130,7 +130,7 @@ export class SessionHost implements ClusterHost {
 
   newRules(state: ClusterState): TransactionRules {
     const tables = new ClusterTables(state);
-    const sequences = new TransactionSequences(sequencesOf(this.shards), this.#reserve, aboveStored);
+    const sequences = new TransactionSequences(tables, sequencesOf(this.shards), this.#reserve, aboveStored);
     return new TransactionRules(tables, new ClusterGuards(state, tables), sequences);
   }
 

@@ -13,7 +13,7 @@ import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/is
 import { finish, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
 import { append, NO_ITEMS } from "../protobuf/codec.ts";
 import { GUARDS_VERSION, TABLES_VERSION, WIDENING_VERSION } from "./feature-versions.ts";
-import { footprintOf } from "./footprint.ts";
+import { footprintBeside } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
 import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
@@ -142,7 +142,7 @@ function obstacleTo(
   transaction: ShardTransaction,
   { locks, versions }: CertifyContext,
 ): Obstacle | undefined {
-  return locks.isEmpty ? undefined : locks.obstacleTo(footprintOf(transaction, versions));
+  return locks.isEmpty ? undefined : locks.obstacleTo(footprintBeside(locks, transaction, versions));
 }
 
 function voteMode({ featureVersion }: CertifyContext): ChangeMode {

@@ -49,14 +49,10 @@ export interface IndexRead {
 const TESTED_NAMES_MAX = 4096;
 
 type Reads = Pick<ShardTransaction, "reads" | "ranges" | "rows">;
+type Uses = Reads & Pick<ShardTransaction, "guards" | "takesDefaults" | "writes">;
 
 export function footprintOf(
-  {
-    writes: given,
-    guards,
-    takesDefaults = false,
-    ...read
-  }: Reads & Pick<ShardTransaction, "guards" | "takesDefaults" | "writes">,
+  { writes: given, guards, takesDefaults = false, ...read }: Uses,
   versions: Versions,
 ): LockFootprint {
   const written = given.map((write) => withOwnKey(write, versions));
@@ -99,11 +95,39 @@ export function footprintOf(
   return { ...readFootprint({ ...read, rows }, versions), writes, rowWrites, indexReads, affects };
 }
 
+/**
+ * The footprint in the keys that have locks. It meets the same obstacle as the whole one, and a batch of
+ * calls has thousands of rows in other tables.
+ */
+export function footprintBeside(
+  locks: { mayConcern(key: string): boolean },
+  transaction: Uses,
+  versions: Versions,
+): LockFootprint {
+  const isConcerned = ({ key }: { readonly key: string }) => locks.mayConcern(key);
+  const { guards, ranges, reads, rows, takesDefaults, writes } = transaction;
+  const concerned = {
+    guards: guards?.filter(isConcerned),
+    rows: rows?.filter(isConcerned),
+    writes: writes.filter(isConcerned),
+  };
+  const part = footprintOf({ ...concerned, ranges, reads, takesDefaults }, versions);
+  // `TESTED_NAMES_MAX` counts the rows of all tables, and replicas of all releases must agree on the verdict.
+  let hasManyNames: boolean | undefined;
+  const affects = (read: IndexRead): boolean => {
+    hasManyNames ??=
+      footprintOf({ reads: [], ranges: [], takesDefaults, writes }, versions).rowWrites.length >
+      TESTED_NAMES_MAX;
+    return hasManyNames || part.affects!(read);
+  };
+  return { ...part, affects };
+}
+
 /** For a transaction that is not in the log yet. Tables with uploaded rows count as written as a whole. */
-export function estimatedFootprint(transaction: ShardTransaction, versions: Versions): LockFootprint {
-  if (transaction.uploads === undefined) return footprintOf(transaction, versions);
+export function estimatedUses(transaction: ShardTransaction): Uses {
+  if (transaction.uploads === undefined) return transaction;
   const writes = transaction.writes.map((write) => ({ ...write, operation: { kind: "ensure" } as const }));
-  return footprintOf({ ...transaction, writes }, versions);
+  return { ...transaction, writes };
 }
 
 /** The names of the rows and of their unique values. Undefined: the whole table is locked. */
@@ -130,7 +154,7 @@ export function readFootprint({ ranges, reads, rows = [] }: Reads, versions: Ver
   const whole = reads.map(({ key }) => key);
   const rowReads: RowFootprint[] = [];
   for (const read of rows) {
-    // A read of a range waits for all writers of the table. The definition is a row that no write names.
+    // A range stands for its whole table here. The definition is a row that no write names.
     if ((read.query ?? "") !== "" || !hasNames(versions, read.key, read.keyColumn)) whole.push(read.key);
     else if (read.rows.length === 0) rowReads.push({ key: read.key, name: anyRowOf(read.key) });
     else for (const name of namesIn(read)) rowReads.push(name);

@@ -10,7 +10,7 @@
 import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
-import type { LockFootprint, RowFootprint } from "./footprint.ts";
+import type { IndexRead, LockFootprint, RowFootprint } from "./footprint.ts";
 
 type Holders = TransactionMap<TransactionId>;
 
@@ -45,6 +45,11 @@ export class LockTable {
 
   get isEmpty(): boolean {
     return this.#footprints.size === 0;
+  }
+
+  /** False if no lock is on the key or on one of its rows. */
+  mayConcern(key: string): boolean {
+    return this.#locks.has(key) || this.#scannerOf(key) !== undefined;
   }
 
   hold(holder: TransactionId, footprint: LockFootprint): void {
@@ -110,26 +115,26 @@ export class LockTable {
    * TB-8: a transaction that changes a row in a range of this one, or has read a range that this one changes.
    */
   #obstacleInIndex({ affects, indexReads = [], rowWrites }: LockFootprint): Obstacle | undefined {
-    const holderIn = (
-      key: string,
-      kind: "rowWriters" | "rowReaders",
-      test: (held: LockFootprint) => boolean,
-    ) =>
-      least(
-        [...(this.#locks.get(key)?.[kind]?.values() ?? [])].filter((id) => test(this.#footprints.get(id)!)),
-      );
     for (const read of indexReads) {
-      const holder = holderIn(read.key, "rowWriters", (held) => held.affects!(read));
+      const holder = least(this.writersOfRange(read));
       if (holder !== undefined) return { key: read.key, holder };
     }
     for (const { key, name } of rowWrites) {
-      if (name !== undefined) continue;
-      const isAffected = ({ indexReads: held = [] }: LockFootprint) =>
-        held.some((read) => read.key === key && affects!(read));
-      const holder = holderIn(key, "rowReaders", isAffected);
+      const holder = name === undefined ? least(this.#readersOfRanges(key, affects!)) : undefined;
       if (holder !== undefined) return { key, holder };
     }
     return undefined;
+  }
+
+  /** The transactions whose changes of individual rows affect an index range. */
+  *writersOfRange(read: IndexRead): Generator<TransactionId, undefined> {
+    for (const id of this.#locks.get(read.key)?.rowWriters?.values() ?? [])
+      if (this.#footprints.get(id)!.affects!(read)) yield id;
+  }
+
+  *#readersOfRanges(key: string, affects: (read: IndexRead) => boolean): Generator<TransactionId, undefined> {
+    for (const id of this.#locks.get(key)?.rowReaders?.values() ?? [])
+      if (this.#footprints.get(id)!.indexReads?.some((read) => read.key === key && affects(read))) yield id;
   }
 
   /** The transactions that write the key or one of its rows. */

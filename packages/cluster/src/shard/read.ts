@@ -138,15 +138,25 @@ export function valueAt(
   timestamp: CommitTimestamp,
   read: RowsRead,
   epoch: number | undefined,
-): { readonly version: VersionIdentity; readonly value: ShardValue } | undefined {
+): ValueAt | undefined {
   const { versions, clock, migration } = shard;
   const isServed =
     timestamp >= versions.gcThreshold && timestamp <= clock && migration.refuse(epoch) === undefined;
   const counts = (prepared: Prepared) => prepared.timestamp <= timestamp;
-  if (!isServed || preparedOn(shard, { reads: [], ranges: [], rows: [read] }, counts).length > 0)
+  const visible = isServed ? versions.at(read.key, timestamp) : undefined;
+  if (visible?.value === undefined) return undefined;
+  const version = versions.identityOf(visible);
+  const writers = preparedOn(shard, { reads: [{ key: read.key, version }], ranges: [] }, counts);
+  if (writers.length > 0 && preparedOn(shard, { reads: [], ranges: [], rows: [read] }, counts).length > 0)
     return undefined;
-  const visible = versions.at(read.key, timestamp);
-  return visible?.value && { version: versions.identityOf(visible), value: visible.value };
+  return { version, value: visible.value, writers };
+}
+
+interface ValueAt {
+  readonly version: VersionIdentity;
+  readonly value: ShardValue;
+  /** The prepared transactions that may still change other rows of this version. */
+  readonly writers: readonly TransactionId[];
 }
 
 /**
@@ -215,11 +225,26 @@ export function preparedOn(
     const prepared = shard.preparedAs(id);
     if (prepared !== undefined && counts(prepared)) holders.set(formatTransactionId(id), id);
   };
-  const { ranges, reads, rowReads } = readFootprint(read, shard.versions);
+  const others: RowsRead[] = [];
+  for (const each of read.rows ?? []) {
+    const { key, query } = each;
+    if (!isOfDefinitionOrRange(shard, each)) others.push(each);
+    else {
+      for (const holder of shard.locks.writersOfRow({ key, name: undefined })) add(holder);
+      if (query) for (const holder of shard.locks.writersOfRange({ key, query })) add(holder);
+    }
+  }
+  const { ranges, reads, rowReads } = readFootprint({ ...read, rows: others }, shard.versions);
   for (const key of reads) for (const holder of shard.locks.writersOf(key)) add(holder);
   for (const row of rowReads) for (const holder of shard.locks.writersOfRow(row)) add(holder);
   for (const range of ranges) for (const holder of shard.locks.writersIn(range)) add(holder);
   return [...holders.values()].sort(compareTransactionIds);
+}
+
+/** No change of rows alters the definition of a declared table, and few affect a given range (TB-8). */
+function isOfDefinitionOrRange({ versions }: ShardStateMachine, read: RowsRead): boolean {
+  const isQuery = read.query !== undefined && read.rows.length === 0 && read.changedSince === undefined;
+  return isQuery && versions.newest(read.key)?.value?.definition !== undefined;
 }
 
 /**

@@ -33,7 +33,7 @@ import {
 } from "./certify.ts";
 import type { Command, MigrationCommand, ShardRecord } from "./command.ts";
 import { HELD_ROWS_VERSION, LATEST_VERSION, MERGE_VERSION } from "./feature-versions.ts";
-import { estimatedFootprint, footprintOf } from "./footprint.ts";
+import { estimatedUses, footprintBeside, footprintOf } from "./footprint.ts";
 import { withoutRecords } from "./legacy/without-records.ts";
 import { LockTable, type Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
@@ -271,7 +271,7 @@ export class ShardStateMachine {
   /** The prepared transaction that holds a lock which `transaction` needs. @internal */
   obstacleTo(transaction: ShardTransaction): Obstacle | undefined {
     if (this.locks.isEmpty) return undefined;
-    return this.locks.obstacleTo(estimatedFootprint(transaction, this.versions));
+    return this.locks.obstacleTo(footprintBeside(this.locks, estimatedUses(transaction), this.versions));
   }
 
   /** Whether nothing but its rows or a lock could refuse the transaction now. @internal */

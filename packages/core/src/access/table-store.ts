@@ -30,6 +30,8 @@ export interface TableStore {
   readonly policy: ConflictPolicy;
   /** Undefined in an embedded store. */
   readonly heap: HeapGuard | undefined;
+  /** Defined while a call of an app runs that has to leave its batch instead of waiting for this (TX-72). */
+  readonly leaveUntil?: ((pending: Promise<unknown>) => never) | undefined;
 
   /**
    * Undefined unless the table is partitioned. A client may have an outdated layout (PT-4).
@@ -57,8 +59,12 @@ export interface TableStore {
   open(key: string, keyColumn: string, schema: Schema, layout?: PartitionLayout): TableAccess;
   /** Like `open`, for a key whose metadata the caller has checked. It never ends the step. */
   reopen(key: string, keyColumn: string, schema: Schema, layout?: PartitionLayout): TableAccess;
-  /** Undefined unless the key is declared. @param layout as for `open` */
-  declared(key: string, layout?: PartitionLayout): TableMetadata | undefined;
+  /**
+   * Undefined unless the key is declared. @param layout as for `open`
+   *
+   * @param isForRange whether a read of a range of the key follows, which shows the definition too
+   */
+  declared(key: string, layout?: PartitionLayout, isForRange?: boolean): TableMetadata | undefined;
   /** Changes the definition of a table that the step has found undeclared. The step reads it again. */
   declare(change: () => MaybePromise<void>): void;
   /** The result of `read` for each item. A client sends the requests of all of them at once. */

@@ -425,7 +425,7 @@ export class KeyedTable<
         ? this.#name
         : onlyKeyOf(store, layout, routerOf(layout, this.#type).ofRange(index, range), isWrite);
     if (key === undefined) return SpreadTable.open(store, layout!);
-    const declared = store.declared(key, layout);
+    const declared = store.declared(key, layout, !isWrite);
     if (layout === undefined && (declared === undefined || declared.keyColumn === this.#type.keyColumn))
       return this.#opened();
     return store.reopen(key, declared!.keyColumn!, declared!.schema, layout);

@@ -14,6 +14,16 @@ import type { ScanOptions, TransactionContext, WriteOptions } from "../transacti
 import type { WriteWatch } from "../transaction/write-watch.ts";
 import type { BatchTable } from "./batch-table.ts";
 
+/** An operation that would have gone to another shard. @internal */
+export interface RemoteAccess {
+  readonly shard: number;
+  /** Only the cluster knows its form. Undefined for a write. */
+  readonly read: object | undefined;
+}
+
+/** Resolves when an operation that would have waited is worth another attempt. Never rejects. @internal */
+export type Wait = () => Promise<void>;
+
 /**
  * No member is optional. A class names those that it lacks in its `implements` clause, so that it does not
  * compile if another one is renamed or missing.
@@ -69,11 +79,18 @@ export interface TransactionInternals {
    */
   findKeys(isWanted: (key: string) => boolean): string[];
   /**
-   * Makes the transaction read the copies beside a partition (PT-7). Only a cluster offers it.
+   * Makes the transaction read the copies beside a partition (PT-7), and commit with that partition's shard
+   * as its home. Only a cluster offers it, and the two members that follow.
    *
-   * @param onLeave is called in place of any later read or write in another shard
+   * @param onLeave is called in place of any later read or write in another shard. A cluster of an earlier
+   *   release passes no argument.
+   * @param otherShard may be used without that
    */
-  routeTo(partition: string, onLeave?: () => never): void;
+  routeTo(partition: string, onLeave?: (access?: RemoteAccess) => never, otherShard?: number): void;
+  /** Starts the reads that `onLeave` was given in other transactions, so that they share their requests. */
+  readAhead(accesses: readonly RemoteAccess[]): void;
+  /** Sets a function that is called in place of any later wait for a lock or for a sequence (TX-72). */
+  insteadOfWaiting(onWait: ((wait: Wait) => never) | undefined): void;
   /**
    * While it commits: the result that another transaction can follow, by the option `after` of `transact`
    * (TX-70). Only a cluster offers it, and only a leader in this process knows it.

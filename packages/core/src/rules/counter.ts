@@ -92,6 +92,18 @@ export class Counter {
     return first;
   }
 
+  /** Undefined if `take` would not wait. Otherwise it starts a reservation, which may not suffice. */
+  provide(count: number, commit: OwnCommit): MaybePromise<void> {
+    if (this.#blocks.some(({ end, next }) => next + count <= end)) return undefined;
+    return this.#running ?? this.#reserve(count, commit);
+  }
+
+  /** Undoes the last `take`, whose values nobody has seen. They stay a gap if the counter has moved since. */
+  giveBack(first: number, count: number): void {
+    const block = this.#blocks[0];
+    if (block?.next === first + count && first >= this.#least) block.next = first;
+  }
+
   /**
    * Takes note of an explicit value. The blocks below one that another process has reserved stay in use, or
    * else each upsert of that process's rows would waste a block.

@@ -55,6 +55,8 @@ export interface SequenceUse {
   retireRanges(table: RuledTable): MaybePromise<void>;
   /** Call it before the commit, while the committed tables still have the rows that it removes. */
   raiseMarks(store: RuleStore): MaybePromise<void>;
+  /** Call it at the end of a call in a batch. The call leaves if the commit would have to wait (TX-72). */
+  raiseMarksEarly(store: RuleStore): void;
 }
 
 /** @internal */

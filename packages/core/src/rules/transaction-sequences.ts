@@ -6,6 +6,7 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import { each, type Flow, run, wait } from "../access/flow.ts";
+import type { TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { partitionNameOf } from "../partition-key.ts";
@@ -31,6 +32,7 @@ type AboveStored = (
 
 /** @internal */
 export class TransactionSequences implements SequenceUse {
+  readonly #tables: TableStore;
   readonly #sequences: Sequences;
   readonly #commit: OwnCommit;
   readonly #aboveStored: AboveStored;
@@ -44,8 +46,11 @@ export class TransactionSequences implements SequenceUse {
   #ownRaised: Set<Counter> | undefined = undefined;
   /** The ids of the sequences for which `noteAllKnown` was called. */
   #allKnown: Set<string> | undefined = undefined;
+  /** Whether the call that has drawn last is leaving its batch for a reservation. */
+  #isLeaving = false;
 
-  constructor(sequences: Sequences, commit: OwnCommit, aboveStored: AboveStored) {
+  constructor(tables: TableStore, sequences: Sequences, commit: OwnCommit, aboveStored: AboveStored) {
+    this.#tables = tables;
     this.#sequences = sequences;
     this.#commit = commit;
     this.#aboveStored = aboveStored;
@@ -61,9 +66,65 @@ export class TransactionSequences implements SequenceUse {
     const counter = this.#sequences.counterOf(filler.sequence);
     const ranges = this.#sequences.rangesOf(filler.sequence);
     const serving = ranges?.counterOf(partitionOf(store, table, row)) ?? counter;
+    if (this.#mustNotWait(store)) return this.#drawAtOnce(store, table, filler, serving, count);
     const hasExplicit = this.#explicit?.has(counter) || (ranges && this.#inRanges?.has(ranges));
     if ((filler.isRaised || counter.isRaised) && !hasExplicit) return serving.take(count, this.#commit);
     return andThen(run(this.#raiseForDraw(store, table, filler)), () => serving.take(count, this.#commit));
+  }
+
+  /**
+   * TX-72: the commits that it needs continue without the transaction, and the call runs again after them.
+   */
+  #drawAtOnce(
+    store: RuleStore,
+    table: RuledTable,
+    filler: SequenceFiller,
+    serving: Counter,
+    count: number,
+  ): number {
+    this.#isLeaving = false;
+    this.raiseMarksEarly(store);
+    if (!filler.isRaised && !this.#sequences.counterOf(filler.sequence).isRaised)
+      this.#leaveFor(run(this.#raiseOnce(store, table.name, filler)));
+    this.#leaveFor(serving.provide(count, this.#commit));
+    const first = serving.take(count, this.#commit) as number;
+    // Otherwise the first call that inserts two rows would leave a gap before them.
+    this.#tables.writes.onRollback(() => this.#isLeaving && serving.giveBack(first, count));
+    return first;
+  }
+
+  raiseMarksEarly(store: RuleStore): void {
+    if (!this.#hasNotes || !this.#mustNotWait(store)) return;
+    const raising = this.raiseMarks(store);
+    this.#forgetNotes();
+    this.#leaveFor(raising);
+  }
+
+  /** A transaction that has used the marks as a table raises them among its own writes. */
+  #mustNotWait({ guards }: RuleStore): boolean {
+    return this.#tables.leaveUntil !== undefined && !guards.dependsOn(SEQUENCES);
+  }
+
+  #leaveFor(result: MaybePromise<unknown>): void {
+    if (!(result instanceof Promise)) return;
+    this.#isLeaving = true;
+    this.#tables.leaveUntil!(result);
+  }
+
+  get #hasNotes(): boolean {
+    return (this.#explicit ?? this.#inRanges ?? this.#removed) !== undefined;
+  }
+
+  /**
+   * The batch must not wait for the values of a call that has failed. Those of the earlier ones are settled.
+   */
+  #beforeNote(): void {
+    if (!this.#hasNotes && this.#tables.leaveUntil !== undefined)
+      this.#tables.writes.onRollback(() => this.#forgetNotes());
+  }
+
+  #forgetNotes(): void {
+    this.#explicit = this.#inRanges = this.#removed = undefined;
   }
 
   skipTo(
@@ -82,6 +143,7 @@ export class TransactionSequences implements SequenceUse {
     this.#spansOf(sequence)?.add(cell);
     const counter = this.#sequences.counterOf(sequence);
     if (!counter.note(cell)) return;
+    this.#beforeNote();
     this.#explicit ??= new Map();
     this.#explicit.set(counter, Math.max(cell, this.#explicit.get(counter) ?? cell));
   }
@@ -126,6 +188,7 @@ export class TransactionSequences implements SequenceUse {
   noteRemoval(table: RuledTable): void {
     for (const filler of table.sequences) {
       if (filler.isRaised || this.#sequences.counterOf(filler.sequence).isRaised) continue;
+      this.#beforeNote();
       this.#removed ??= new Map();
       this.#removed.set(filler, table.name);
     }
@@ -141,18 +204,19 @@ export class TransactionSequences implements SequenceUse {
   }
 
   raiseMarks(store: RuleStore): MaybePromise<void> {
-    const isDone = (this.#explicit ?? this.#inRanges ?? this.#removed) === undefined;
-    return isDone ? undefined : run(this.#raiseMarks(store));
+    return this.#hasNotes ? run(this.#raiseMarks(store)) : undefined;
   }
 
+  /** Only its first step uses the transaction, unless that depends on the table of the marks. */
   *#raiseMarks(store: RuleStore): Flow<void> {
-    for (const [filler, table] of this.#removed ?? []) yield* this.#raiseOnce(store, table, filler);
-    for (const [ranges, spans] of this.#inRanges ?? []) yield* this.#learnNearby(store, ranges, spans.list());
-    const explicit = this.#explicit ?? new Map<Counter, number>();
+    const [explicit, inRanges] = [this.#explicit ?? new Map<Counter, number>(), this.#inRanges ?? []];
     // One that drops all tables and creates them again would lose to its own reservation in each attempt.
-    if (explicit.size > 0 && store.guards.dependsOn(SEQUENCES)) yield* raiseAmongWrites(store, explicit);
+    const isAmongWrites = explicit.size > 0 && store.guards.dependsOn(SEQUENCES);
+    for (const [filler, table] of this.#removed ?? []) yield* this.#raiseOnce(store, table, filler);
+    for (const [ranges, spans] of inRanges) yield* this.#learnNearby(store, ranges, spans.list());
+    if (isAmongWrites) yield* raiseAmongWrites(store, explicit);
     else for (const [counter, value] of explicit) yield* wait(counter.raiseAbove(value, this.#commit));
-    for (const [ranges, spans] of this.#inRanges ?? []) yield* ranges.raiseAbove(spans.list(), this.#commit);
+    for (const [ranges, spans] of inRanges) yield* ranges.raiseAbove(spans.list(), this.#commit);
   }
 
   *#raiseForDraw(store: RuleStore, table: RuledTable, filler: SequenceFiller): Flow<void> {
@@ -199,6 +263,7 @@ export class TransactionSequences implements SequenceUse {
   #spansOf(sequence: Sequence): ValueSpans | undefined {
     const ranges = this.#sequences.rangesOf(sequence);
     if (ranges === undefined) return undefined;
+    this.#beforeNote();
     this.#inRanges ??= new Map();
     if (!this.#inRanges.has(ranges)) this.#inRanges.set(ranges, new ValueSpans());
     return this.#inRanges.get(ranges);

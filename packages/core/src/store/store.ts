@@ -325,8 +325,8 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   }
 
   newRules(state: TransactionState): TransactionRules {
-    const sequences = new TransactionSequences(this.#sequences, this.#reserve, aboveStored);
     const tables = new EmbeddedTables(state);
+    const sequences = new TransactionSequences(tables, this.#sequences, this.#reserve, aboveStored);
     return new TransactionRules(tables, new EmbeddedGuards(state, tables), sequences);
   }
 

@@ -75,7 +75,9 @@ import { TransactionHandle } from "./transaction-handle.ts";
 
 export class Transaction
   extends TransactionHandle
-  implements OpenTransaction, Omit<TransactionInternals, "routeTo" | "predictCommit">
+  implements
+    OpenTransaction,
+    Omit<TransactionInternals, "insteadOfWaiting" | "predictCommit" | "readAhead" | "routeTo">
 {
   readonly #state: TransactionState;
   readonly #scope: number;

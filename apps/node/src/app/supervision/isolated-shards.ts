@@ -27,8 +27,8 @@ export function isolatedShards(inner: ShardAccess, tracker: Pick<CodeTracker, "o
       // Unlike promise jobs, ticks are kept when code is ended.
       tracker.outside(() => process.nextTick(send));
     });
-  const { isLocal, placement, predictLocally, readLocally } = inner;
-  return { placement, isLocal, readLocally, predictLocally, ask: call };
+  const { isLocal, locksOf, placement, predictLocally, readLocally } = inner;
+  return { placement, isLocal, locksOf, readLocally, predictLocally, ask: call };
 }
 
 /** A tick that a promise job requests runs once there is no job left. */

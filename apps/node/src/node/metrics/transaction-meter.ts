@@ -47,6 +47,7 @@ export class TransactionMeter {
     return {
       placement: inner.placement,
       isLocal: inner.isLocal,
+      locksOf: inner.locksOf,
       readLocally: inner.readLocally,
       predictLocally: inner.predictLocally,
       ask: async (shard, request, timeoutMs) => {

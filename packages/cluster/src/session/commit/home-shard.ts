@@ -5,13 +5,17 @@ import type { ClusterState } from "../cluster-state.ts";
 import { contentionOf } from "../locks/lock-names.ts";
 
 /**
- * Chooses the transaction's home shard, which takes no locks. It is the shard of the most contended key or
- * row. Ties go to the key that was written first, and without writes to the lowest shard.
+ * Chooses the transaction's home shard, which takes no locks. For a call of an app it is the shard of the
+ * route, whose outcomes then stay free if another shard fails. Otherwise it is that of the most contended key
+ * or row. Ties go to the key that was written first, and without writes to the lowest shard.
  */
 export function homeOf(tx: ClusterState, requests: ReadonlyMap<number, ShardTransaction>): number {
   if (requests.size === 1) return requests.keys().next().value!;
   const slowest = slowestShardOf(tx, requests);
   if (slowest !== undefined) return slowest;
+  const partition = tx.confinement?.partition;
+  const routed = partition === undefined ? undefined : tx.host.shards.placement.shardOf(partition);
+  if (routed !== undefined && requests.has(routed)) return routed;
   let [home, most] = [Math.min(...requests.keys()), -1];
   for (const entry of tx.writes.entries) {
     const wanted = contentionOf(entry, tx.host.advisoryLocks);

@@ -71,7 +71,8 @@ export class AdvisoryLockClient {
       const sentAt = runtime.now();
       const response = await this.#acquireAnywhere(request, ownShard, prefetch);
       if (response?.isGranted) this.#scheduleRenewal(request, runtime.now() + HOLD_MAX_MS);
-      if (!this.#wasQueued(response, sentAt) || runtime.now() >= deadline) return response;
+      const isWanted = this.#request === request && runtime.now() < deadline;
+      if (!isWanted || !this.#wasQueued(response, sentAt)) return response;
     }
   }
 

@@ -26,6 +26,7 @@ import { chunksOf } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
 import { SET_NULL_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
+import { waitingFor } from "../confinement.ts";
 import { valueOfTable } from "../partitions/table-values.ts";
 import { addRows } from "./added-rows.ts";
 import { committedTables } from "./list-tables.ts";
@@ -61,6 +62,11 @@ export class ClusterTables implements TableStore, HandleStore {
 
   get heap(): HeapGuard {
     return this.#state.host;
+  }
+
+  get leaveUntil(): TableStore["leaveUntil"] {
+    const onWait = this.#state.confinement?.onWait;
+    return onWait && ((pending) => onWait(waitingFor(pending)));
   }
 
   get rules(): TransactionRules {
@@ -134,15 +140,30 @@ export class ClusterTables implements TableStore, HandleStore {
     return isSameKeyName(local.table.keyColumn, keyColumn) ? local : undefined;
   }
 
-  declared(key: string, layout?: PartitionLayout): TableMetadata | undefined {
+  declared(key: string, layout?: PartitionLayout, isForRange = false): TableMetadata | undefined {
     const state = this.#state;
     awaitLocalSnapshot(state, key);
     const local = localTable(state, key)?.metadata;
     if (local !== undefined && layout?.fits(local.definition) !== false) return local;
     const operation = this.#operationOn(key, layout);
+    operation.assumed = isForRange && layout !== undefined ? this.#declaredNearby(key, layout) : undefined;
+    if (operation.assumed !== undefined) return operation.assumed;
     const metadata = operation.awaited("metadata", () => ownMetadata(state, key));
     operation.checkLayout(key, layout?.fits(metadata?.definition) === false);
     return metadata?.definition === undefined ? undefined : metadata;
+  }
+
+  /** All partitions of a table have one definition, so that of the transaction's route spares a request. */
+  #declaredNearby(key: string, layout: PartitionLayout): TableMetadata | undefined {
+    const state = this.#state;
+    const { confinement, tables, writes } = state;
+    if (confinement?.partition === undefined || tables.hasSeen(key) || writes.get(key) !== undefined)
+      return undefined;
+    const nearby = state.layouts.nearby(layout)!;
+    const metadata = localTable(state, nearby)?.metadata;
+    if (nearby === key || !layout.fits(metadata?.definition)) return undefined;
+    tables.noteDefinitionRead(nearby);
+    return metadata;
   }
 
   declare(change: () => MaybePromise<void>): void {

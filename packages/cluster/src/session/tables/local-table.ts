@@ -26,7 +26,7 @@ import {
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { KeyValue, Rows } from "@khonsu/core/values";
-import type { LocalValue } from "../../ports/shard-access.ts";
+import type { LocalLocks, LocalValue } from "../../ports/shard-access.ts";
 import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
@@ -34,8 +34,10 @@ import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { refreshVersion, reportedFeatures } from "../reported-versions.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
+import { LockedTable } from "./locked-table.ts";
 import { ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
 import { MissingRead, TableOperation } from "./table-operation.ts";
+import { metadataRead } from "./table-reads.ts";
 
 /** A partial record has a limited size, and beyond it whole rows cost a shard less than partial ones. */
 const PARTIAL_ROWS_MAX = 2048;
@@ -45,6 +47,8 @@ export function localTable(state: ClusterState, name: string): LocalTable | unde
   if (!state.hasFinalSnapshot) return undefined;
   let table = state.localTables?.get(name) as LocalTable | undefined;
   if (table?.value.isKept() !== true) table = LocalTable.open(state, name);
+  // TX-67: a version that may still change is read only while each access is tested for locks.
+  if (table?.value.isFinal === false && state.confinement?.onWait === undefined) return undefined;
   return table?.begin() === true ? table : undefined;
 }
 
@@ -86,6 +90,9 @@ class LocalTable implements TableAccess {
   readonly #columns: Table;
   readonly #operation: TableOperation;
   readonly #takesPartialRows: boolean;
+  readonly #locks: LocalLocks | undefined;
+  /** Set for an operation whose accesses have to be tested for locks. */
+  #locked: LockedTable | undefined = undefined;
   #readRows: Map<KeyValue, unknown> | undefined = undefined;
   /** The revision of the buffer at which `#readRows` had all its rows that lack cells. */
   #notedAt = -1;
@@ -103,19 +110,20 @@ class LocalTable implements TableAccess {
     this.#operation = new TableOperation(state);
     const { shards } = state.host;
     const shard = shards.placement.shardOf(name);
+    this.#locks = shards.locksOf?.(shard);
     this.#takesPartialRows = reportedFeatures(shards, shard).partialRecords;
     if (!this.#takesPartialRows && !state.isReadOnly)
       refreshVersion(state.host, shard, PARTIAL_RECORDS_VERSION);
   }
 
-  /** The shard serves a read of all rows only if no prepared transaction can change any of them. */
   static open(state: ClusterState, name: string): LocalTable | undefined {
     const { host, tables } = state;
     if (host.shards.readLocally === undefined || !state.supportsTables(name)) return undefined;
     if (tables.isKnown(name) && tables.known(name)?.definition === undefined) return undefined;
-    const value = state.readLocally(wholeTable(name));
+    const value = state.readLocally(metadataRead(name));
     const rows = value?.value.definition === undefined ? undefined : value.value.table;
     if (rows === undefined) return undefined;
+    if (!value!.isFinal && host.shards.locksOf === undefined) return undefined;
     const table = new LocalTable(state, name, value!, rows);
     // The transaction has now seen the marker, and goes to the partitions.
     if (layoutOf(name, table.metadata.definition) !== undefined) return undefined;
@@ -136,6 +144,11 @@ class LocalTable implements TableAccess {
       this.#notedAt = -1;
     }
     ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
+    const { confinement } = state;
+    const isTested = confinement?.onWait !== undefined && this.#locks?.mayConcern(this.#name) === true;
+    this.#locked = isTested
+      ? new LockedTable(this.#name, this.#rows.reader(this.#name), this.#locks!, confinement)
+      : undefined;
     state.lease.noteRead();
     return true;
   }
@@ -188,7 +201,7 @@ class LocalTable implements TableAccess {
     // A read that stopped at its limit depends only on the range up to its last row (TB-8).
     const end = found.length === query.limit ? entryOf(table, index, found.at(-1)!) : undefined;
     const range = rangeRead(query, end);
-    this.#state.reads.rows.addQuery(this.#name, table.keyColumn, encodeQuery({ ...query, ...range }));
+    this.#noteRange({ ...query, ...range });
     if (!isLookup) this.#noteLockable({ query, range, found, source: table }, buffer);
     if (buffer !== undefined) this.#noteReadBack(found);
     return found;
@@ -197,13 +210,14 @@ class LocalTable implements TableAccess {
   count(index: number, range: IndexRange): number {
     const query = { ...range, isReverse: false, limit: Number.POSITIVE_INFINITY };
     const reader = this.#rangeReader();
-    this.#state.reads.rows.addQuery(this.#name, this.table.keyColumn, encodeQuery(query));
+    this.#noteRange(query);
     this.#noteLockable({ query, range, found: [] }, undefined);
     if (this.buffer !== undefined) this.#noteReadBack(withOwnRows(reader, index, query, []));
     return countRows(reader, index, range);
   }
 
   write(row: PendingRow, policy: ConflictPolicy): void {
+    this.#locked?.checkWrite(row);
     this.#addKeyCells(row);
     // Row ids differ between replicas.
     row.seenRowId = -1;
@@ -237,7 +251,14 @@ class LocalTable implements TableAccess {
     for (const at of positions) keyed[at] = typeof found === "number" ? rows.cell(found, at) : found[at];
   }
 
+  #noteRange(range: IndexQuery): void {
+    const query = encodeQuery(range);
+    this.#locked?.checkRead([], query);
+    this.#state.reads.rows.addQuery(this.#name, this.table.keyColumn, query);
+  }
+
   #noteRow(key: KeyValue): void {
+    this.#locked?.checkRead([key], "");
     this.#readRows ??= this.#state.reads.rows.rowsOf(this.#name, this.table.keyColumn, this.value.version);
     this.#readRows.set(key, undefined);
   }

@@ -28,6 +28,7 @@ import {
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { KeyValue, Rows } from "@khonsu/core/values";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
+import type { VersionIdentity } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";
@@ -49,6 +50,8 @@ const EXTRA_ROWS_GROWTH = 16;
 const LOOKUP_KEYS_MAX = 512;
 /** For a whole transaction: each range read completes the rows again, whereas a table is fetched once. */
 const COMPLETED_ROWS_MAX = 4096;
+/** Each row that is kept for later reads by its key enlarges the commit. */
+const SHORT_RANGE_ROWS_MAX = 16;
 
 type FetchedRange = NonNullable<Awaited<ReturnType<ClusterState["tables"]["range"]>>>;
 
@@ -73,7 +76,8 @@ export class ShardTable implements TableAccess {
 
   constructor(operation: TableOperation, name: string, keyColumn: string, schema: Schema) {
     const { state } = operation;
-    const metadata = certainOwnMetadata(state, name);
+    const certain = certainOwnMetadata(state, name);
+    const metadata = certain === null ? (operation.assumed ?? null) : certain;
     const actual = operation.schema;
     this.#written = state.writes.get(name);
     this.buffer = lastRowsOf(this.#written?.intent, keyColumn);
@@ -305,7 +309,10 @@ export class ShardTable implements TableAccess {
     const range = rangeRead(query, end);
     state.reads.rows.addQuery(name, keyColumn, encodeQuery({ ...query, ...range }));
     if (!isLookup) this.#noteRange({ query, range, found }, buffer);
-    if (buffer === undefined && state.isolation !== "read-committed") return found;
+    if (buffer === undefined && state.isolation !== "read-committed") {
+      if (state.confinement?.partition !== undefined && !isLookup) this.#keepRows(found, version);
+      return found;
+    }
     for (const cells of found) {
       const key = primary.layout.keyOf(cells)!;
       const own = this.buffer?.find(key);
@@ -340,6 +347,16 @@ export class ShardTable implements TableAccess {
       if (extra === changes || rows.length < wider.limit) return fetched;
       const hidden = rows.filter((cells) => buffer!.find(primary.layout.keyOf(cells)!) !== undefined);
       if (hidden.length <= extra) return fetched;
+    }
+  }
+
+  /** A call often goes on to change a row of a short range, which would take another request. */
+  #keepRows(rows: readonly CellRow[], version: VersionIdentity): void {
+    const { keyColumn, primary, schema } = this.table;
+    if (this.#state.isReadOnly || rows.length > SHORT_RANGE_ROWS_MAX) return;
+    for (const cells of rows) {
+      const seen = { version, found: { schema, cells } };
+      this.#state.noteRow(this.#name, keyColumn, primary.layout.keyOf(cells)!, seen, false);
     }
   }
 

@@ -6,7 +6,7 @@
 import type { MaybePromise } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { silence } from "@khonsu/core/internal";
-import type { PartitionLayout } from "@khonsu/core/tables";
+import type { PartitionLayout, TableMetadata } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 
@@ -28,6 +28,8 @@ export class TableOperation {
   readonly state: ClusterState;
   /** Set if the rows that were read have other columns than the transaction expected. */
   schema: Schema | undefined = undefined;
+  /** Stands for the table's metadata until a response shows that. */
+  assumed: TableMetadata | undefined = undefined;
   #results: Map<ReadName, unknown> | undefined = undefined;
   /** Its parts, by the keys of their partitions. Each has its own reads. */
   #parts: Map<string, TableOperation> | undefined = undefined;

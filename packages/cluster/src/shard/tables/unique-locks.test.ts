@@ -3,7 +3,7 @@ import { encodeQuery, encodeTableChange } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { change, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { change, range, restored, TableLog, writeOf } from "../../../test/table-log.ts";
 import { LATEST_VERSION } from "../feature-versions.ts";
 import type { KeyOperation, ShardTransaction } from "../transaction.ts";
 
@@ -126,6 +126,20 @@ describe.each([false, true])("TB-8: range locks (restart: %s)", (isRestarted) =>
       writes: [writeOf(elsewhere, "other")],
     };
   }
+
+  test("as in earlier releases, a very large change affects the range, also if most of it is elsewhere", () => {
+    const log = tickets();
+    const many = (count: number) => {
+      const ids = range(100, 100 + count);
+      return writeOf(change(rows({ id: ids, seat: ids, price: ids })), "large");
+    };
+    log.commit(elsewhere, { writes: [many(1)] });
+    log.prepare(elsewhere, reading(5, 15));
+    if (isRestarted) log.machine = restored(log.machine);
+    const outside = seat(3, 30);
+    const commit = (count: number) => log.commit(outside, { writes: [many(count), writeOf(outside)] });
+    expect([commit(5000), commit(4000)]).toEqual(["busy", "committed"]);
+  });
 
   test("a prepared reader excludes the writes that affect its range, and no others", () => {
     const log = tickets();
