@@ -2,12 +2,12 @@
 // progress. Transactions that conflict and calls of functions arrive at every node that is left, including
 // those without a replica, and long after the outage has begun.
 
-import { app, type RunningApp, startApp } from "@khonsu/app";
-import { Forwarder, serveForwarded } from "@khonsu/app/internal";
+import { app } from "@khonsu/app";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "@khonsu/core/apache-arrow";
 import { SimulationFailure } from "../failure.ts";
 import type { Prng } from "../prng.ts";
+import { anyArguments, type CallAt, serveEverywhere } from "./outage-app.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
 /** For the elections in the shards that have lost one replica, in milliseconds. */
@@ -19,35 +19,22 @@ const EPOCH_MS = 1_700_000_000_000;
 const DAY_MS = 86_400_000;
 
 const Counter = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
-const args = {
-  "~standard": {
-    version: 1,
-    vendor: "none",
-    validate: (value: unknown) => ({ value: value as { shop: string } }),
-  },
-} as const;
 const { mutation, define } = app({ tables: {} });
 const SHOPS = define({
   visit: mutation({
     access: "public",
     route: "{shop}/visits",
-    args,
+    args: anyArguments<{ shop: string }>(),
     run: ({ tx }, { shop }) => tx.table(`${shop}/visits`, Counter).upsert({ id: 1, n: 1 }),
   }),
 });
-
-interface Served {
-  readonly running: RunningApp;
-  readonly forwarder: Forwarder;
-}
 
 /** The cluster needs the delimiter "/" and no faults. @returns how many shards had to make progress */
 export async function checkOutage(cluster: TestCluster, prng: Prng): Promise<number> {
   const { placement, runtime } = cluster;
   let skippedMs = 0;
   const wallClock = () => EPOCH_MS + runtime.now() + skippedMs;
-  const served = new Map<number, Served>();
-  for (const id of cluster.ids) served.set(id, await runtime.settle(serve(cluster, id, served, wallClock)));
+  const callAt = await serveEverywhere(SHOPS, cluster, wallClock);
   const shops = new Map<number, string>();
   for (let i = 0; i < 100; i++) shops.set(placement.shardOf(`shop-${i}/visits`), `shop-${i}`);
   const down = prng.shuffled([...placement.replicasOf(prng.pick([...shops.keys()]))]).slice(0, 2);
@@ -72,32 +59,10 @@ export async function checkOutage(cluster: TestCluster, prng: Prng): Promise<num
     );
     await expectProgress(
       "calls-in-outage",
-      Promise.all(left.map((id) => visit(served.get(id)!, shop, id, wallClock()))),
+      Promise.all(left.map((id) => visit(callAt, shop, id, wallClock()))),
     );
   }
   return healthy.length;
-}
-
-async function serve(
-  cluster: TestCluster,
-  self: number,
-  all: ReadonlyMap<number, Served>,
-  wallClock: () => number,
-): Promise<Served> {
-  const node = cluster.node(self);
-  const runtime = cluster.machine(self).process!;
-  const running = await startApp(SHOPS, node.session(), { runtime, wallClock, onEvent() {} });
-  const forwarder = new Forwarder({
-    self,
-    runtime,
-    nodeOf: (key) => node.router.nodeFor(node.router.placement.shardOf(key), (id) => cluster.isRunning(id)),
-    async send(to, body) {
-      if (!cluster.isRunning(to)) throw new Error(`Node ${to} is down`);
-      const { forwarder, running } = all.get(to)!;
-      return serveForwarded(body, (call) => forwarder.respondToPeer(call, SHOPS.functions.visit, running));
-    },
-  });
-  return { running, forwarder };
 }
 
 async function increment(
@@ -119,12 +84,7 @@ async function increment(
 }
 
 /** One call with an id, and one without. */
-async function visit(
-  { forwarder, running }: Served,
-  shop: string,
-  node: number,
-  nowMs: number,
-): Promise<void> {
+async function visit(callAt: CallAt, shop: string, node: number, nowMs: number): Promise<void> {
   for (const id of [`${Math.floor(nowMs)}-${String(node).padStart(16, "0")}`, undefined]) {
     const call = {
       name: "visit",
@@ -132,7 +92,7 @@ async function visit(
       caller: { kind: "anonymous" },
       id,
     } as const;
-    const reply = await forwarder.respond(call, SHOPS.functions.visit, running);
+    const reply = await callAt(node, call);
     if ("error" in JSON.parse(reply)) throw new Error(`a call at node ${node} gets ${reply}`);
   }
 }

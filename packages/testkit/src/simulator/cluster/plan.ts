@@ -118,7 +118,7 @@ function drawSetup(prng: Prng, name: ProfileName, profile: Profile): Omit<Cluste
     profile.mayLose && profile.faults.wipe !== undefined && (profile.losesData ?? prng.chance(0.3));
   return {
     profile: name,
-    nodes: profile.hasOutage ? 5 : 3,
+    nodes: profile.outage === undefined ? 3 : 5,
     shards: prng.integer(profile.shardsMin, 3),
     processes: within(profile.processes),
     network: {

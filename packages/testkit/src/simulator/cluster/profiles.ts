@@ -25,8 +25,8 @@ export interface Profile {
   readonly measuresRoom?: boolean;
   /** Whether every run loses the data of one node, and checks when nodes become ready. */
   readonly losesData?: boolean;
-  /** Whether the cluster has five nodes, and one of its shards loses its majority at the end. */
-  readonly hasOutage?: boolean;
+  /** If set, the cluster has five nodes, and a shard loses its majority at the end, amid this work. */
+  readonly outage?: "keys" | "partitions";
   /** The probability that a replica pauses before it applies an entry. Default 0. */
   readonly slowApplies?: number;
   readonly isolation: "serializable" | "repeatable-read" | "read-committed";
@@ -587,7 +587,17 @@ const TABLE = {
   outage: {
     ...BROAD,
     about: "one shard loses its majority at the end, and the others make progress (TX-65, AP-13, AP-36)",
-    hasOutage: true,
+    outage: "keys",
+    faults: DELAYS,
+    mayLose: false,
+    shardsMin: 3,
+    transactions: [20, 30],
+    faultsMs: [500, 1000],
+  },
+  "partition-outage": {
+    ...BROAD,
+    about: "one shard goes down for good amid calls, and those of the other partitions end in time (PT-17)",
+    outage: "partitions",
     faults: DELAYS,
     mayLose: false,
     shardsMin: 3,

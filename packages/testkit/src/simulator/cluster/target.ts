@@ -22,6 +22,7 @@ import { checkHealed } from "./healed.ts";
 import { checkHistory } from "./histories.ts";
 import { JobClients } from "./jobs/job-clients.ts";
 import { checkOutage } from "./outage.ts";
+import { checkPartitionOutage } from "./partition-outage.ts";
 import { type ClusterPart, type ClusterPlan, DURING_MIGRATIONS, planCluster } from "./plan.ts";
 import { PROFILES } from "./profiles.ts";
 import { faultSurface } from "./surface.ts";
@@ -71,7 +72,7 @@ function describePart(part: ClusterPart): string {
 
 async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promise<RunResult> {
   const { setup } = plan;
-  const { hasCalls, hasJobs, hasOutage, inDoubtMs, manner, restores, retention, slowApplies, tickMs } =
+  const { hasCalls, hasJobs, inDoubtMs, manner, outage, restores, retention, slowApplies, tickMs } =
     PROFILES[setup.profile];
   const cluster = await TestCluster.open({
     ...setup,
@@ -83,7 +84,7 @@ async function run(plan: ClusterPlan, { traceLinesMax }: RunObservation): Promis
     slowApplies,
     measuresRoom: PROFILES[setup.profile].measuresRoom,
     // The outcomes of calls are then in the shard of their route.
-    ...((hasOutage || ((hasCalls || hasJobs) && setup.valueSeed % 2 === 0)) && { delimiter: "/" }),
+    ...((outage === "keys" || ((hasCalls || hasJobs) && setup.valueSeed % 2 === 0)) && { delimiter: "/" }),
     // If a commit is already in the log but still hidden, the age of data is computed from wall clocks.
     isOnTime: manner.available !== undefined,
     traceLinesMax,
@@ -126,7 +127,7 @@ class ClusterSimulation {
   /** The node that stays down at the end. */
   #leftDown: number | undefined;
   #isHealed = false;
-  #servingShards: number | undefined;
+  #outageCounts: Record<string, number> = {};
 
   constructor(plan: ClusterPlan, cluster: TestCluster) {
     const { nodes, wipes } = plan.setup;
@@ -197,10 +198,14 @@ class ClusterSimulation {
     // A restarted node computes the age from its wall clock, which may be wrong.
     const { counts } = this.#injector;
     if (AGES_NEED_NONE.every((fault) => counts[fault] === undefined)) this.#clients.ages.check();
-    if (PROFILES[setup.profile].hasOutage) {
-      this.#servingShards = await checkOutage(this.#cluster, this.#prng.split("outage"));
-      this.#requireNoFailure();
-    }
+    const { outage } = PROFILES[setup.profile];
+    if (outage === undefined) return;
+    const prng = this.#prng.split("outage");
+    this.#outageCounts =
+      outage === "keys"
+        ? { "shards serving in outages": await checkOutage(this.#cluster, prng) }
+        : { "calls served in outages": await checkPartitionOutage(this.#cluster, prng) };
+    this.#requireNoFailure();
   }
 
   /** Switches the shards to the latest feature version, which requires all nodes, before faults begin. */
@@ -251,7 +256,7 @@ class ClusterSimulation {
       ...this.#calls?.counts,
       ...this.#jobs?.counts,
       ...migrations,
-      ...(this.#servingShards !== undefined && { "shards serving in outages": this.#servingShards }),
+      ...this.#outageCounts,
       ok: outcomes("ok"),
       fail: outcomes("fail"),
       unknown: outcomes("unknown"),
