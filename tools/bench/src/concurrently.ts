@@ -14,12 +14,17 @@ export interface Caller<Request> {
   send(request: Request): Promise<void>;
 }
 
-/** Runs the callers for a fixed time. */
+/**
+ * Runs the callers for a fixed time.
+ * @param isTimed chooses the requests whose latencies are kept. Default: all
+ */
 export async function callFor<Request>(
   seconds: number,
   callers: readonly Caller<Request>[],
+  isTimed?: (request: Request) => boolean,
 ): Promise<TimedRun> {
   const latencies: number[] = [];
+  let count = 0;
   const startedAt = performance.now();
   const endsAt = startedAt + seconds * 1000;
   const callUntilEnd = async (caller: Caller<Request>) => {
@@ -29,11 +34,12 @@ export async function callFor<Request>(
       const sentAt = performance.now();
       await caller.send(request);
       now = performance.now();
-      latencies.push((now - sentAt) * 1000);
+      count++;
+      if (isTimed?.(request) !== false) latencies.push((now - sentAt) * 1000);
     }
   };
   await Promise.all(callers.map(callUntilEnd));
-  return { count: latencies.length, seconds: (performance.now() - startedAt) / 1000, latencies };
+  return { count, seconds: (performance.now() - startedAt) / 1000, latencies };
 }
 
 /** Divides the operations among `callers` and measures the latency of each operation. */

@@ -4,8 +4,14 @@
  */
 import { fileURLToPath } from "node:url";
 import { KeyMap } from "@khonsu/cluster/internal";
+import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
 import { configureNodes } from "../../../../apps/node/src/launcher/loopback-cluster.ts";
-import type { NodeProcess, NodeSettings } from "../../../../apps/node/src/launcher/node-process.ts";
+import {
+  loopbackAddress,
+  NodeProcess,
+  type NodeSettings,
+} from "../../../../apps/node/src/launcher/node-process.ts";
+import { delayingProxy } from "./delaying-proxy.ts";
 import { MEMBERS, startCluster, type TestCluster } from "./test-cluster.ts";
 
 /** The default of `placement.shards`. */
@@ -28,6 +34,30 @@ export async function khonsuCluster(
     ...settings,
     ...(etcd !== undefined && { consensus: { kind: "etcd", endpoints: [...etcd] } }),
   });
+  return clusterOf(nodes);
+}
+
+/** Nodes that reach each other with a delay in each direction. Callers that use `addresses` have none. */
+export async function distantCluster(
+  directory: string,
+  delayMs: number,
+  settings: Partial<NodeSettings>,
+): Promise<TestCluster> {
+  const ports = await freePorts(MEMBERS);
+  const proxies = await Promise.all(ports.map((port) => delayingProxy(port, delayMs)));
+  const bootstrap = proxies.map(({ port }, index) => ({ node: index + 1, address: loopbackAddress(port) }));
+  const nodes = await Promise.all(
+    ports.map((port, index) =>
+      NodeProcess.configure(directory, index + 1, port, { cluster: "bench", ...settings, bootstrap }),
+    ),
+  );
+  const close = async () => {
+    for (const proxy of proxies) proxy[Symbol.dispose]();
+  };
+  return { ...clusterOf(nodes), close };
+}
+
+function clusterOf(nodes: readonly NodeProcess[]): TestCluster {
   return {
     kind: "khonsu",
     addresses: nodes.map(({ address }) => address),

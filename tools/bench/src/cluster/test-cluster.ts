@@ -30,6 +30,7 @@ export async function startCluster(make: (directory: string) => Promise<TestClus
   const made = await make(directory);
   const close = async () => {
     for (const member of made.members) await member.end("SIGKILL");
+    await made.close();
     await rm(directory, { recursive: true, force: true });
   };
   try {

@@ -2,12 +2,14 @@
 import { dirname } from "node:path";
 import { freePorts } from "../../../../apps/node/src/launcher/free-ports.ts";
 import { NodeProcess } from "../../../../apps/node/src/launcher/node-process.ts";
+import { distantCluster } from "../cluster/khonsu-cluster.ts";
+import { startCluster } from "../cluster/test-cluster.ts";
 import { compare } from "../compare.ts";
 import type { Contest } from "../orders/contest.ts";
-import type { AuditedStore } from "../orders/stores/audited-store.ts";
 import { NodeStore, settingsOfApp } from "../orders/stores/node-store.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import { timed } from "../timed.ts";
+import { crossingCost, crossingRound, type Round, type Subject } from "./crossing-cost.ts";
 import { type MeasuredRun, median, microsecondsEach, rowsByNode, sharesOf, withCpuTime } from "./shares.ts";
 
 /** Ten for each of 24 warehouses, as in TPC-C. They call one node, whether or not it has their warehouse. */
@@ -15,19 +17,19 @@ const CALLERS = 240;
 /** The default is ten minutes. */
 const COOLDOWN_MS = 3000;
 const JOIN_ROUNDS_MAX = 90;
+/** In each direction. */
+const DELAY_MS = 5;
 
-interface Subject {
-  readonly audited: AuditedStore;
-  readonly nodes: readonly NodeProcess[];
-}
-
-function settingsOf(shards: number, shardBytes = 0) {
-  const placement = { shards, replicas: 1, shardBytes, cooldownMs: COOLDOWN_MS };
+function settingsOf(shards: number, { replicas = 1, shardBytes = 0 } = {}) {
+  const placement = { shards, replicas, shardBytes, cooldownMs: COOLDOWN_MS };
   return { ...settingsOfApp("partitioned-app"), placement };
 }
 
 async function start(contest: Contest, ...args: Parameters<typeof NodeStore.create>): Promise<Subject> {
-  const store = await NodeStore.create(...args);
+  return startOn(contest, await NodeStore.create(...args));
+}
+
+async function startOn(contest: Contest, store: NodeStore): Promise<Subject> {
   return {
     audited: await contest.start(store, CALLERS),
     nodes: store.cluster.members as NodeProcess[],
@@ -40,8 +42,34 @@ export async function threeNodes(contest: Contest): Promise<SuiteResult> {
     await start(contest, "one node", 1, settingsOf(1)),
     await start(contest, "one node, not partitioned", 1),
   ];
-  const results = [await measure(contest, all, false), await measure(contest, all, true)];
+  const results = [
+    await measure(contest, all, false),
+    await measure(contest, all, true),
+    await measureCrossing(contest, all[0]!),
+  ];
   return { rows: results.flatMap(({ rows }) => rows), details: results.flatMap(({ details }) => details) };
+}
+
+export async function threeReplicas(contest: Contest): Promise<SuiteResult> {
+  const settings = settingsOf(3, { replicas: 3 });
+  return measureCrossing(contest, await start(contest, "three nodes, three replicas", 3, settings));
+}
+
+export async function distantNodes(contest: Contest): Promise<SuiteResult> {
+  const cluster = await startCluster((directory) => distantCluster(directory, DELAY_MS, settingsOf(3)));
+  const store = new NodeStore(`three nodes, ${DELAY_MS} ms apart`, cluster);
+  return measureCrossing(contest, await startOn(contest, store));
+}
+
+async function measureCrossing({ plan }: Contest, subject: Subject): Promise<SuiteResult> {
+  const name = "calls that use a second shard";
+  const rounds: Round[] = [];
+  while (rounds.length < plan.rounds) rounds.push(await crossingRound(subject, plan.seconds, CALLERS));
+  await subject.audited.audit(`"${name}"`);
+  return {
+    rows: [],
+    details: [{ case: name, subject: subject.audited.store.name, ...crossingCost(rounds) }],
+  };
 }
 
 async function measure({ plan }: Contest, all: readonly Subject[], isLocal: boolean): Promise<SuiteResult> {
@@ -71,7 +99,7 @@ async function measure({ plan }: Contest, all: readonly Subject[], isLocal: bool
 export async function fourthNode(contest: Contest): Promise<SuiteResult> {
   const { scale, seconds } = contest.plan;
   // About twice the size of a shard, so that it splits for a new node and for no other reason.
-  const settings = settingsOf(3, 600 * scale.warehouses * scale.items);
+  const settings = settingsOf(3, { shardBytes: 600 * scale.warehouses * scale.items });
   const { audited, nodes } = await start(contest, "four nodes", 3, settings);
   const [port] = await freePorts(1);
   const joining = { ...settings, cluster: "bench", join: [`1@${nodes[0]!.address}`] };

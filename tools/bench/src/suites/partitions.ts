@@ -2,7 +2,7 @@
 import { Contest } from "../orders/contest.ts";
 import { scaleOf } from "../orders/workload/distributions.ts";
 import { embeddedByKey, nodeByKey } from "../partitions/by-key.ts";
-import { fourthNode, threeNodes } from "../partitions/order-entry.ts";
+import { distantNodes, fourthNode, threeNodes, threeReplicas } from "../partitions/order-entry.ts";
 import { count } from "../report/chart.ts";
 import type { SuiteResult } from "../report/row.ts";
 import { measureGroups } from "./groups.ts";
@@ -33,6 +33,8 @@ const GROUPS: Readonly<Record<string, Group>> = {
   embedded: byKey(embeddedByKey, 60),
   "one-node": byKey(nodeByKey, 1),
   "three-nodes": inContest(threeNodes),
+  "three-replicas": inContest(threeReplicas),
+  "distant-nodes": inContest(distantNodes),
   "fourth-node": inContest(fourthNode),
 };
 
@@ -44,7 +46,7 @@ export async function partitions(options: SuiteOptions): Promise<SuiteResult> {
     ...(await measureGroups(GROUPS, options.only, options, plan)),
     notes: [
       `Order entry has ${WAREHOUSES} warehouses and ${count(options.rows ?? plan.items)} items, in 16 partitions.`,
-      "Each shard has one replica. All nodes share this machine, so their rates show no speed-up.",
+      "Each shard has one replica unless stated. All nodes share this machine, so their rates show no speed-up.",
     ],
   };
 }

@@ -2,11 +2,11 @@
 import { audit } from "../audit/audit.ts";
 import type { Totals } from "../audit/totals.ts";
 import type { Scale } from "../workload/distributions.ts";
-import type { Acknowledged, Ran } from "../workload/drive.ts";
-import { Terminal, type Terminals } from "../workload/terminal.ts";
+import type { Acknowledged, Ran, Run } from "../workload/drive.ts";
+import { Terminal } from "../workload/terminal.ts";
 import type { OrderStore } from "./order-store.ts";
 
-interface DriveOptions extends Pick<Terminals, "isLocal"> {
+interface DriveOptions extends Pick<Run, "isLocal" | "timesLocalCalls"> {
   readonly isolation?: "serializable" | undefined;
 }
 
@@ -31,8 +31,8 @@ export class AuditedStore {
     return audited;
   }
 
-  async drive(seconds: number, callers: number, { isolation, isLocal }: DriveOptions = {}): Promise<Ran> {
-    const run = { scale: this.#scale, seed: ++this.#seed, seconds, callers, isLocal };
+  async drive(seconds: number, callers: number, { isolation, ...options }: DriveOptions = {}): Promise<Ran> {
+    const run = { scale: this.#scale, seed: ++this.#seed, seconds, callers, ...options };
     const ran = await this.store.drive(run, isolation);
     this.#count(ran);
     return ran;

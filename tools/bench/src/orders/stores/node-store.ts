@@ -15,7 +15,7 @@ export function settingsOfApp(name: "orders-app" | "partitioned-app"): Partial<N
 export class NodeStore extends ChildStore {
   readonly cluster: TestCluster;
 
-  private constructor(name: string, cluster: TestCluster) {
+  constructor(name: string, cluster: TestCluster) {
     super(name, { kind: "remote", addresses: cluster.addresses });
     this.cluster = cluster;
   }

@@ -7,6 +7,8 @@ import { type OrderRequest, UNKNOWN_ITEM } from "./transactions.ts";
 
 export interface Run extends Terminals {
   readonly seconds: number;
+  /** Whether the latencies are only those of the calls within one warehouse. Default: they are of all. */
+  readonly timesLocalCalls?: boolean | undefined;
 }
 
 /** The committed transactions that the audit counts. */
@@ -35,8 +37,13 @@ export async function drive(
     const terminal = new Terminal(run, caller);
     return { next: () => terminal.next(), send: (request) => send(call, request, caller, acknowledged) };
   });
-  const ran = await callFor(run.seconds, callers);
+  const ran = await callFor(run.seconds, callers, run.timesLocalCalls ? isLocal : undefined);
   return { ...acknowledged, ...ran };
+}
+
+function isLocal({ input }: OrderRequest): boolean {
+  if ("lines" in input) return input.lines.every(({ supplier }) => supplier === input.w);
+  return !("customerW" in input) || input.customerW === input.w;
 }
 
 /** Runs the given requests one after another. */
