@@ -54,6 +54,7 @@ export type {
   AcceptorStorage,
   Recovered,
   RecoveredEntry,
+  RecoverOptions,
   StagedCheckpoint,
   WriteBatch,
 } from "./log/acceptor-storage.ts";
@@ -69,6 +70,7 @@ export type {
   Proposal,
   ProposalId,
 } from "./log/entry.ts";
+export { withoutCommand } from "./log/omitted-command.ts";
 export { type DamagedRecord, EMPTY_DISK, recover, type StoredRecord } from "./log/recovery.ts";
 export { NO_SLOT, type Slot, slot } from "./log/slot.ts";
 export type { Configuration, Learner, MembershipChange, QuorumSizes } from "./membership/configuration.ts";

@@ -6,10 +6,11 @@
 import { sameBallot } from "./ballot.ts";
 import type { Checkpoint } from "./checkpoint/checkpoint.ts";
 import type { Context } from "./context.ts";
-import { PaxosError } from "./errors.ts";
-import type { Recovered } from "./log/acceptor-storage.ts";
+import { invariant, PaxosError } from "./errors.ts";
+import type { Recovered, RecoveredEntry } from "./log/acceptor-storage.ts";
 import { isIntact } from "./log/checksum.ts";
 import { Log } from "./log/log.ts";
+import { isOmitted } from "./log/omitted-command.ts";
 import { NO_SLOT, type Slot, slotAfter } from "./log/slot.ts";
 import type { Configuration } from "./membership/configuration.ts";
 import { isMember, problemOf } from "./membership/membership.ts";
@@ -45,8 +46,8 @@ export function startUp(given: ReplicaOptions, recovered: Recovered, events: Lea
   const replays = usable === undefined && recovered.trimmed <= REPLAY_SLOTS_MAX;
   const log = new Log(replays ? NO_SLOT : recovered.trimmed);
   const context: Context = { self, options, outbox: new Outbox(self), log, now: 0, elapsed: 0 };
-  const doubtful = fillLog(log, recovered);
-  const certain = certainThrough(log, usable?.slot ?? NO_SLOT, recovered.decided);
+  const certain = certainThrough(recovered);
+  const doubtful = fillLog(log, recovered, certain);
   const lostThrough = certain < recovered.decided ? recovered.decided : NO_SLOT;
   const acceptor = new Acceptor(context, recovered.promised, doubtful, certain, lostThrough);
   const learner = new Learner(context, genesis ?? recovered.checkpoint?.configuration, events);
@@ -95,21 +96,27 @@ function genesisOf({ self, start }: ResolvedOptions, recovered: Recovered): Conf
  * Later entries may be readable only here. If the replica reported them as decided, other members would wait
  * for entries that no member can send (PX-14).
  */
-function certainThrough(log: Log, applied: Slot, decided: Slot): Slot {
-  let certain = applied;
-  while (certain < decided && log.entryAt(slotAfter(certain)) !== undefined) certain = slotAfter(certain);
+export function certainThrough({ checkpoint, decided, entries, preface }: Recovered): Slot {
+  let certain = checkpoint === undefined || preface === undefined ? NO_SLOT : checkpoint.slot;
+  for (const each of entries)
+    if (certain < decided && each.slot === slotAfter(certain) && isReadable(each)) certain = each.slot;
   return certain;
 }
 
+function isReadable({ entry, slot }: RecoveredEntry): boolean {
+  return entry !== undefined && (isOmitted(entry) || isIntact(entry, slot));
+}
+
 /** Fills the log. Returns the slots above the decided index whose accepted entry is unreadable (PX-14). */
-function fillLog(log: Log, recovered: Recovered): Slot[] {
+function fillLog(log: Log, recovered: Recovered, certain: Slot): Slot[] {
   const doubtful: Slot[] = [];
   const { promised } = recovered;
-  for (const { slot, ballot, entry } of recovered.entries) {
+  for (const each of recovered.entries) {
+    const { ballot, entry, slot } = each;
     if (slot <= log.trimmed) continue;
+    invariant(slot <= certain || !isOmitted(entry), "PX-25", "an entry that may be sent has its command");
     // The acceptor compares ballots by identity, so equal ballots must be the same object.
-    if (entry !== undefined && isIntact(entry, slot))
-      log.set(slot, sameBallot(ballot, promised) ? promised : ballot, entry);
+    if (isReadable(each)) log.set(slot, sameBallot(ballot, promised) ? promised : ballot, entry!);
     else if (slot > recovered.decided) doubtful.push(slot);
   }
   return doubtful;

@@ -25,7 +25,7 @@ const rows = new Map(
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = new Set(invariants.match(/(?<=^- \*\*)PX-\d+/gm));
-  expect(numbered.size).toBe(24);
+  expect(numbered.size).toBe(25);
   expect(new Set(rows.keys())).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);

@@ -3,7 +3,7 @@
  * Lost records must be detected when the database is opened.
  */
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
-import { recover, replicaId } from "@khonsu/paxos";
+import { recover, replicaId, withoutCommand } from "@khonsu/paxos";
 import { ballotOf, checkpointDataAt, commandAt, randomStream } from "@khonsu/paxos/testing";
 import { expect, test, vi } from "vitest";
 import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
@@ -231,7 +231,8 @@ test("startup reads the database once, and a reopened or removed group shows its
     await (await opened(first, group)).storage.write(batchOf(identity, promised(1)));
   const iterator = vi.fn(database.iterator);
   const log = await LevelAcceptorLog.over({ ...database, iterator });
-  const { storage } = await opened(log, "g");
+  const storage = log.group("g");
+  await storage.recover({ omitsCommands: true });
   expect(iterator).toHaveBeenCalledTimes(1);
   await storage.write(batchOf(promised(2)));
   await storage.close();
@@ -267,4 +268,21 @@ test("reading entries reads only their writes, although each write of a catch-up
   const read = await storage.readEntries!(1020 as Slot, 1030 as Slot);
   expect(read.map(({ checksum }) => checksum)).toEqual(read.map((_, i) => commandAt(1020 + i).checksum));
   expect([read.length, getMany.mock.calls.flatMap(([keys]) => keys).length]).toEqual([11, 11]);
+});
+
+test("PX-25: recovery leaves the commands on the disk only if it is asked to", async () => {
+  const database = memoryDatabase();
+  const first = await LevelAcceptorLog.over(database);
+  for (const group of ["whole", "omitted"])
+    await (await opened(first, group)).storage.write(batchOf(identity, promised(1), accepted(1, 2)));
+  const log = await LevelAcceptorLog.over(database);
+  const { entries } = (await opened(log, "whole")).recovered;
+  expect(entries.filter(({ entry }) => entry?.kind === "command" && entry.command.length > 0)).toHaveLength(
+    2,
+  );
+  const storage = log.group("omitted");
+  const outlines = entries.map((each) => ({ ...each, entry: withoutCommand(each.entry!, each.slot) }));
+  expect((await storage.recover({ omitsCommands: true })).entries).toEqual(outlines);
+  expect(outlines[0]!.entry).toMatchObject({ command: { length: 0 } });
+  expect(await storage.readEntries!(1 as Slot, 2 as Slot)).toEqual(entries.map(({ entry }) => entry));
 });

@@ -8,6 +8,7 @@ const paxos = (file: string) => `packages/paxos/src/${file}`;
 const inCluster = (file: string, name?: string) => testTrial("cluster", file, name);
 
 const DRIVER = testTrial("paxos", "test/driver.test.ts", "PX-2");
+const STORED = testTrial("paxos", "test/stored-commands.test.ts");
 const ADVISORY_LOCKS = inCluster("test/simulated/advisory-locks.slow.test.ts", "contend for the same keys");
 const PREFETCH = inCluster("test/simulated/prefetch.test.ts");
 const EARLIER = inCluster("test/simulated/earlier-commits.test.ts");
@@ -243,6 +244,30 @@ const mutants: readonly Mutant[] = [
     file: cluster("replica/certifications.ts"),
     search: "advisoryLocks?.end(id.random)",
     replace: "advisoryLocks?.end(id.birth)",
+  },
+  {
+    name: "px-25-sent-empty",
+    trial: STORED,
+    description: "An entry whose command was left on the disk is sent to a peer without it.",
+    file: paxos("log/log.ts"),
+    search: "if (isOmitted(entry)) this.omittedThrough = at;",
+    replace: "",
+  },
+  {
+    name: "px-25-earlier-vote",
+    trial: STORED,
+    description: "An earlier vote that the disk returns is reported with the ballot of the later one.",
+    file: paxos("driver/stored-commands.ts"),
+    search: "isSame ? read[i] : undefined",
+    replace: "read[i]",
+  },
+  {
+    name: "px-25-trimmed",
+    trial: STORED,
+    description: "A peer's checkpoint is fetched although the replay still needs the log.",
+    file: paxos("driver/driver.ts"),
+    search: "this.applied < this.omittedThrough",
+    replace: "false",
   },
   {
     name: "px-23-elected",

@@ -12,7 +12,8 @@ import { PaxosError } from "../errors.ts";
 import type { Input } from "../input.ts";
 import type { AcceptorStorage } from "../log/acceptor-storage.ts";
 import type { DecidedEntry, Proposal } from "../log/entry.ts";
-import type { Slot } from "../log/slot.ts";
+import { isOmitted } from "../log/omitted-command.ts";
+import { NO_SLOT, type Slot } from "../log/slot.ts";
 import type { Configuration, MembershipChange } from "../membership/configuration.ts";
 import type { Envelope, Message } from "../message.ts";
 import { limitsOf, type ReplicaOptions } from "../options.ts";
@@ -27,6 +28,7 @@ import { DeferredFollowers } from "./deferred-followers.ts";
 import type { DriverClock, DriverTransport, StateMachine } from "./interfaces.ts";
 import { overloaded, PendingResults, stopped } from "./pending-results.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";
+import { withUndeliveredCommands } from "./stored-commands.ts";
 import { Ticks } from "./ticks.ts";
 import type { ProposalOutcome, Waiter } from "./waiting.ts";
 import { Writes } from "./writes.ts";
@@ -53,7 +55,10 @@ export interface DriverOptions {
    * alert an operator.
    */
   readonly onFenced: (error: PaxosError) => void;
-  /** Called for every effect before it is executed. For metrics. */
+  /**
+   * Called for every effect before it is executed. For metrics: the entries that are decided at the start may
+   * lack their commands.
+   */
   readonly onEffect?: (effect: Effect) => void;
 }
 
@@ -91,22 +96,30 @@ export class Driver {
   private readonly applying: ApplyQueue;
   /** The last slot that the application has. During a pause the replica has delivered later ones. */
   private applied: Slot;
+  /** The last slot whose command was left on the disk at the start. */
+  private omittedThrough = NO_SLOT;
   /** The pause of the application as the replica knows it. */
   private pausedAt: Slot | undefined;
   private wasFull = false;
 
   /** Recovers the disk, restores the application from it and starts the replica. */
   static async open(options: DriverOptions): Promise<Driver> {
-    const recovered = await options.storage.recover();
+    const { storage } = options;
+    const canEvict = storage.readEntries !== undefined;
+    const recovered = await withUndeliveredCommands(
+      storage,
+      await storage.recover({ omitsCommands: canEvict }),
+    );
     const { checkpoint, preface } = recovered;
     if (checkpoint !== undefined && preface !== undefined) {
       await restore(options, checkpoint);
     }
-    const canEvict = options.storage.readEntries !== undefined;
     const cachedBytesMax = canEvict ? (options.replica.cachedBytesMax ?? CACHED_BYTES_DEFAULT) : undefined;
     const driver = new Driver(options, new Replica({ ...options.replica, cachedBytesMax }, recovered));
     driver.checkpointGain.onCheckpoint(checkpoint?.size ?? 0);
+    driver.omittedThrough = recovered.entries.findLast(({ entry }) => isOmitted(entry))?.slot ?? NO_SLOT;
     driver.begin();
+    await driver.applying.whenRead();
     return driver;
   }
 
@@ -141,6 +154,7 @@ export class Driver {
     this.applying = new ApplyQueue({
       bytesMax: PAUSED_QUEUES_MAX * limits.queueBytesMax,
       stateMachine: options.stateMachine,
+      storage: options.storage,
       apply: (slot, entry) => this.apply(slot, entry),
       carryOut: (effect) => {
         if (effect.kind === "takeCheckpoint") this.takeCheckpoint(effect);
@@ -166,6 +180,8 @@ export class Driver {
   receive(envelope: Envelope): void {
     const { from, to, message } = envelope;
     if (this.applying.isFull && addsEntries(message)) return;
+    // A peer's checkpoint would trim the commands that the replay has yet to read. The peer offers it again.
+    if (message.kind === "checkpointOffer" && this.applied < this.omittedThrough) return;
     this.followers.onReceived(envelope);
     this.feed({ kind: "received", from, to, message });
   }

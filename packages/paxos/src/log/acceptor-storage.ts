@@ -82,6 +82,14 @@ export interface WriteBatch {
   readonly records: readonly DurableRecord[];
 }
 
+export interface RecoverOptions {
+  /**
+   * Whether a storage that has `readEntries` may return entries as `withoutCommand` makes them, so that the
+   * log need not fit in memory. Default: false.
+   */
+  readonly omitsCommands?: boolean;
+}
+
 export interface AcceptorStorage {
   /**
    * Reads the durable state. The driver calls it once, before anything else.
@@ -93,7 +101,7 @@ export interface AcceptorStorage {
    * @throws an error with code `KHONSU_STORAGE_CORRUPT` when the promise, the identity or the ballot of an
    * entry is unreadable.
    */
-  recover(): Promise<Recovered>;
+  recover(options?: RecoverOptions): Promise<Recovered>;
 
   /**
    * Appends the records of `batch` after those of every earlier call. Resolves once these records and all

@@ -29,6 +29,8 @@ export interface Proposal extends ProposalId {
 export interface CommandEntry extends Proposal {
   readonly kind: "command";
   readonly checksum: number;
+  /** Only from `withoutCommand`: the size of the command, which is intact on the disk. `command` is empty. */
+  readonly omittedBytes?: number;
 }
 
 /** Fills a gap, or is the first entry of a new leader. */
@@ -58,5 +60,5 @@ export type DecidedEntry = Entry | DuplicateEntry;
 
 /** The size of an entry for the purpose of limits, which is the size of its command. */
 export function sizeOf(entry: Entry | undefined): number {
-  return entry?.kind === "command" ? entry.command.length : 0;
+  return entry?.kind === "command" ? (entry.omittedBytes ?? entry.command.length) : 0;
 }

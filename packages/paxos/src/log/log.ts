@@ -10,6 +10,7 @@ import type { Ballot } from "../ballot.ts";
 import { invariant } from "../errors.ts";
 import { isIntact } from "./checksum.ts";
 import { type Entry, sizeOf } from "./entry.ts";
+import { isOmitted } from "./omitted-command.ts";
 import { NO_SLOT, type Slot, slotAfter } from "./slot.ts";
 
 const BLOCK_SLOTS = 1024;
@@ -43,6 +44,8 @@ export class Log {
   private lastSlot: Slot;
   /** The applied entries that are still in memory: those above `evicted` and up to `applied`. */
   private readonly cache: { evicted: Slot; applied: Slot; bytes: number };
+  /** The last slot whose command was left on the disk at the start. */
+  private omittedThrough = NO_SLOT;
   private readonly chainAtTrim = { slot: NO_SLOT, chain: 0 };
 
   constructor(trimmed: Slot) {
@@ -131,6 +134,7 @@ export class Log {
     sizes[index] = sizeOf(entry);
     ballots[index] = ballot;
     if (at > this.lastSlot) this.lastSlot = at;
+    if (isOmitted(entry)) this.omittedThrough = at;
   }
 
   /** The chain checksum at `at`, if it is known here. */
@@ -153,14 +157,15 @@ export class Log {
     chains[at - first] = chain;
   }
 
-  /** Evicts the oldest applied entries until the others take at most `bytesMax`. */
+  /** Evicts the oldest applied entries until the others take at most `bytesMax`, and have their commands. */
   evict(applied: Slot, bytesMax: number): void {
     const { cache } = this;
     while (cache.applied < applied) {
       cache.applied = slotAfter(cache.applied);
       cache.bytes += this.sizeAt(cache.applied) + ENTRY_OVERHEAD_BYTES;
     }
-    while (cache.bytes > bytesMax) this.evictOldest();
+    while (cache.bytes > bytesMax || cache.evicted < Math.min(applied, this.omittedThrough))
+      this.evictOldest();
   }
 
   private evictOldest(): void {

@@ -8,10 +8,11 @@
 
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import { PaxosError } from "../errors.ts";
-import type { AcceptorStorage, Recovered, WriteBatch } from "../log/acceptor-storage.ts";
+import type { AcceptorStorage, Recovered, RecoverOptions, WriteBatch } from "../log/acceptor-storage.ts";
 import { crc32c } from "../log/checksum.ts";
 import type { DurableRecord } from "../log/durable-record.ts";
 import type { Entry } from "../log/entry.ts";
+import { withoutCommand } from "../log/omitted-command.ts";
 import { recover, type StoredRecord } from "../log/recovery.ts";
 import type { Slot } from "../log/slot.ts";
 
@@ -170,9 +171,15 @@ class MemoryAcceptorStorage implements AcceptorStorage {
     throw new PaxosError("KHONSU_STORAGE_FAILED", "Cannot use the storage: it is closed, or a write failed");
   }
 
-  async recover(): Promise<Recovered> {
+  async recover({ omitsCommands = false }: RecoverOptions = {}): Promise<Recovered> {
     this.requireOpen();
-    return this.disk.recover();
+    const recovered = this.disk.recover();
+    if (!omitsCommands) return recovered;
+    const entries = recovered.entries.map((each) => ({
+      ...each,
+      entry: each.entry && withoutCommand(each.entry, each.slot),
+    }));
+    return { ...recovered, entries };
   }
 
   async write(batch: WriteBatch): Promise<void> {

@@ -64,8 +64,8 @@ export class LevelAcceptorLog {
   }
 
   /**
-   * Opens the logs in the directory `location`, or creates it. The entries of a group stay in memory
-   * until it is recovered or removed.
+   * Opens the logs in the directory `location`, or creates it. The entries of a group stay in memory,
+   * without their commands, until it is recovered or removed.
    *
    * @throws KhonsuError `KHONSU_STORAGE_LOCKED`, `KHONSU_STORAGE_FORMAT`, `KHONSU_STORAGE_CORRUPT`,
    *   `KHONSU_STORAGE_FAILED`, as `LevelStorage.open`. After `KHONSU_STORAGE_CORRUPT` the node joins its

@@ -1,14 +1,19 @@
 /**
- * The records of each group that the check at open has read, kept until the group is recovered or removed. A
- * replica starts from its whole log, so reading it a second time would only delay startup.
+ * The records of each group that the check at open has read, kept until the group is recovered or removed.
+ * They lack the commands and the checkpoint data, which together may be several times as large as the state.
  */
+import { type DurableRecord, type Slot, withoutCommand } from "@khonsu/paxos";
 import type { LevelDatabase } from "../database.ts";
 import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";
-import { type Opened, openWhole } from "./envelope.ts";
+import { openWhole } from "./envelope.ts";
 import { groupIn, integerIn, LOG_TAG, nameInKeys, rangeOf } from "./log-keys.ts";
+import { unpackRecords } from "./record-codec.ts";
 
-export interface FoundWrite extends Opened {
+export interface FoundWrite {
   readonly sequence: number;
+  readonly records: readonly DurableRecord[];
+  /** The checksum of the header. */
+  readonly checksum: number;
   /** The size of the record's value. */
   readonly bytes: number;
 }
@@ -21,9 +26,11 @@ export interface FoundGroup {
 
 export class FoundRecords {
   readonly #database: LevelDatabase;
+  readonly #omitsCommands: boolean;
   readonly #groups = new Map<string, FoundGroup>();
 
-  constructor(database: LevelDatabase) {
+  constructor(database: LevelDatabase, omitsCommands = true) {
+    this.#omitsCommands = omitsCommands;
     this.#database = database;
   }
 
@@ -38,7 +45,9 @@ export class FoundRecords {
     const bytes = value.byteLength;
     if (key[0] === LOG_TAG.checkpointData) this.#groupOf(key).pieces.push(foundPiece(key, opened, bytes));
     else if (key[0] === LOG_TAG.log) {
-      this.#groupOf(key).writes.push({ checksum, header, content, sequence: integerIn(key), bytes });
+      const whole = unpackRecords(header, content);
+      const records = this.#omitsCommands ? whole.map(withoutCommands) : whole;
+      this.#groupOf(key).writes.push({ sequence: integerIn(key), records, checksum, bytes });
     }
     return checksum;
   }
@@ -48,11 +57,11 @@ export class FoundRecords {
     return [...this.#groups.keys()];
   }
 
-  /** The records of a group. After the first call they are read from the database. */
-  async take(group: string): Promise<FoundGroup> {
+  /** The records of a group. After the first call, or with their commands, they are read again. */
+  async take(group: string, omitsCommands: boolean): Promise<FoundGroup> {
     const known = this.forget(group);
-    if (known !== undefined) return known;
-    const again = new FoundRecords(this.#database);
+    if (known !== undefined && omitsCommands) return known;
+    const again = new FoundRecords(this.#database, omitsCommands);
     for (const tag of [LOG_TAG.log, LOG_TAG.checkpointData]) {
       for await (const [key, value] of this.#database.iterator(rangeOf(tag, group))) again.add(key, value);
     }
@@ -73,4 +82,12 @@ export class FoundRecords {
     this.#groups.set(name, found);
     return found;
   }
+}
+
+function withoutCommands(record: DurableRecord): DurableRecord {
+  if (!("entries" in record)) return record;
+  return {
+    ...record,
+    entries: record.entries.map((entry, i) => withoutCommand(entry, (record.first + i) as Slot)),
+  };
 }

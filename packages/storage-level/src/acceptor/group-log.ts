@@ -10,6 +10,7 @@ import {
   type DurableRecord,
   type Entry,
   type Recovered,
+  type RecoverOptions,
   recover,
   type Slot,
   type WriteBatch,
@@ -93,10 +94,10 @@ export class GroupLog implements AcceptorStorage {
     this.#checkpointData = new CheckpointPieces(database, group, totals);
   }
 
-  async recover(): Promise<Recovered> {
+  async recover({ omitsCommands = false }: RecoverOptions = {}): Promise<Recovered> {
     if (this.#isOpen) throw new TypeError(`Cannot recover group ${quoted(this.#group)} twice`);
     this.#isOpen = true;
-    const { writes, pieces } = await this.#found.take(this.#group);
+    const { writes, pieces } = await this.#found.take(this.#group, omitsCommands);
     const records = [...(await this.#readBase()), ...this.#readStream(writes)];
     for (const record of records) this.#notice(record);
     this.#checkpointData.restore(pieces);
@@ -299,11 +300,10 @@ export class GroupLog implements AcceptorStorage {
 
   #readStream(writes: readonly FoundWrite[]): DurableRecord[] {
     const all: DurableRecord[] = [];
-    for (const { sequence, header, content, checksum, bytes } of writes) {
+    for (const { sequence, records, checksum, bytes } of writes) {
       if (sequence !== this.#next) {
         throw corrupt(`write ${this.#next} of group ${quoted(this.#group)} is missing: found ${sequence}`);
       }
-      const records = unpackRecords(header, content);
       this.#log(sequence, records, checksum, bytes);
       this.#next++;
       for (const record of records) all.push(record);

@@ -95,7 +95,7 @@ export class PaxosGroups implements HostedGroups {
     if (this.#disk!.isCut(nameOf(group))) onCut?.(group);
     if (onRecovered !== undefined) {
       const recover = storage.recover.bind(storage);
-      storage.recover = () => recover().then(onRecovered);
+      storage.recover = (options) => recover(options).then(onRecovered);
     }
     try {
       const log = await ReplicatedLog.open({

@@ -426,8 +426,8 @@ export class TestCluster {
       followerDelayMilliseconds: 10,
       storage: {
         ...storage,
-        recover: async () => {
-          const recovered = await storage.recover();
+        recover: async (options) => {
+          const recovered = await storage.recover(options);
           watch.recovered(recovered);
           return recovered;
         },
