@@ -306,6 +306,7 @@ export class KhonsuNode implements RunningNode {
   async #shutDown(force: boolean): Promise<void> {
     const { log } = this.#telemetry;
     const halfMs = this.#config.timing.shutdownMs / 2;
+    const deadline = systemRuntime.now() + this.#config.timing.shutdownMs;
     this.#jobHealth?.close();
     const actions = this.#app?.endJobs(force ? 0 : halfMs);
     if (actions !== undefined && !force) await actions;
@@ -320,7 +321,9 @@ export class KhonsuNode implements RunningNode {
         log.info({ groups }, "still the leader here: the remaining nodes will elect a new one");
     }
     const checkpoints = force ? undefined : this.#groups.checkpointBeforeClose?.();
-    await Promise.all([this.#server?.stop(force ? 0 : halfMs), checkpoints && atMost(halfMs, checkpoints)]);
+    // An unfinished checkpoint only prolongs the next start, so it gets all the time that is left.
+    const leftMs = Math.max(halfMs, deadline - systemRuntime.now());
+    await Promise.all([this.#server?.stop(force ? 0 : halfMs), checkpoints && atMost(leftMs, checkpoints)]);
     await this.#closers.close();
     log.info("stopped");
   }
