@@ -63,7 +63,7 @@ const operation: fc.Arbitrary<Write["operation"]> = fc.oneof(
   }),
 );
 
-const write: fc.Arbitrary<Write> = fc
+export const write: fc.Arbitrary<Write> = fc
   .record({
     key,
     operation,

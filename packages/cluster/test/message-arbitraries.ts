@@ -25,6 +25,7 @@ import {
   shard,
   timestamp,
   transaction,
+  write,
 } from "./arbitraries.ts";
 
 const RECORDS: ReadonlySet<string> = new Set(["prepare", "commit", "decide", "acknowledge"]);
@@ -127,6 +128,7 @@ export const shardRequest: fc.Arbitrary<ShardRequest> = fc.oneof(
   }),
   fc.record({ kind: fc.constantFrom("validate" as const, "awaitChange" as const), validation }),
   fc.record({ kind: fc.constant("turn" as const), request: lockRequest }),
+  fc.record({ kind: fc.constant("build" as const), writes: few(write) }),
   fc.record({ kind: fc.constant("awaitClaim" as const), token: fc.maxSafeNat() }),
   fc.record({
     kind: fc.constant("claim" as const),

@@ -56,6 +56,14 @@ test("TX-56: a client cannot make writers wait for it", async () => {
   await expect(claiming).rejects.toMatchObject({ code: "KHONSU_PERMISSION_DENIED" });
 });
 
+test("TB-15: a client cannot have an index built", async () => {
+  using calls = vi.spyOn(RemoteCluster.prototype, "ask");
+  await using client = await connectCluster({ addresses: cluster.addresses, token });
+  await client.transact((tx) => tx.read("t"));
+  const building = (calls.mock.contexts[0] as RemoteCluster).ask(0, { kind: "build", writes: [] });
+  await expect(building).rejects.toMatchObject({ code: "KHONSU_PERMISSION_DENIED" });
+});
+
 test("Flight SQL runs queries, and rejects changes and bulk loads", async () => {
   const connection = connectFlight(`http://${cluster.node(1).address}`);
   const client = new SqlClient(connection.client, { authorization: `Bearer ${token}` });

@@ -8,7 +8,7 @@ import type { Refusal } from "../shard/refusal.ts";
 import type { Moved, ShardMigrationState } from "../shard/shard-migration.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
-import type { Commitment, PointRead, ShardTransaction } from "../shard/transaction.ts";
+import type { Commitment, PointRead, ShardTransaction, Write } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { AdvisoryLockRequest } from "./advisory-lock-request.ts";
 import type { ClaimRequest } from "./claim-request.ts";
@@ -180,6 +180,11 @@ export type ShardRequest =
       /** Whether the shard only reports its version, and does not try to raise it. */
       readonly isPassive?: boolean | undefined;
     }
+  /**
+   * TB-15: has the leader build the indexes that these writes define. The response is `valid` once the builds
+   * have ended, or `outdated` after half a second. Nodes of earlier releases reject the request.
+   */
+  | { readonly kind: "build"; readonly writes: readonly Write[] }
   /** A step of an upload, which only the leader handles (docs/internals/spec/uploads.md). */
   | {
       readonly kind: "upload";
@@ -230,7 +235,13 @@ export const WATCH_TIMEOUT_MS = 15_000;
  * @internal
  */
 export function isSentOnce({ kind }: ShardRequest): boolean {
-  return kind === "reach" || kind === "featureVersion" || kind === "claim" || kind === "awaitClaim";
+  return (
+    kind === "reach" ||
+    kind === "featureVersion" ||
+    kind === "claim" ||
+    kind === "awaitClaim" ||
+    kind === "build"
+  );
 }
 
 export type ShardResponse =

@@ -22,7 +22,6 @@ import type { Applied, ShardStatus } from "../shard/state-machine.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { uploadedBytes } from "../shard/uploads/payloads.ts";
 import { pause } from "../time/pause.ts";
-import { encodeChecked } from "../wire/command-codec.ts";
 import { firstAddition, writtenBytes } from "./added-data.ts";
 import { Claims, type Hold } from "./claims.ts";
 import type { FullNodes } from "./full-nodes.ts";
@@ -31,6 +30,7 @@ import type { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { estimateMemory } from "./memory-estimate.ts";
 import type { ReadBefore } from "./predicted-commit.ts";
+import { announceBuilds } from "./requested-builds.ts";
 import { RequestedClaims } from "./requested-claims.ts";
 import type { AppliedEntry, ShardLog } from "./shard-log.ts";
 import type { WriteThrottle } from "./write-throttle.ts";
@@ -210,15 +210,13 @@ export class Certifications {
 
   /** TB-15: the transaction is admitted once this replica has built its indexes. */
   #build(request: Certification): Promise<unknown> {
-    const { consensus, log } = this.#options;
+    const { log } = this.#options;
     const writes = writesToBuild(request.request, log.machine);
     if (writes.length === 0 || log.machine.statusOf(request.id).kind !== "unknown")
       return this.#admit(request);
-    const announced = writes.map((write) => consensus.propose(encodeChecked({ kind: "build", write })));
-    return Promise.all(announced).then(async (entries) => {
-      await log.builds?.offerTo(writes);
-      return this.#refuseViolation(request, entries) ?? this.#admit(request);
-    });
+    return announceBuilds(this.#options, writes).then(
+      (entries) => this.#refuseViolation(request, entries) ?? this.#admit(request),
+    );
   }
 
   /** Its entry would build the index again to find the duplicate, while all later entries wait. */

@@ -208,3 +208,23 @@ test.each([true, false])(
     ]);
   },
 );
+
+test("concurrent builds take one slice in a turn of the event loop, and all of them end", async () => {
+  const { machine } = loaded();
+  const due: (() => void)[] = [];
+  let time = 0;
+  const schedule = (_: number, run: () => void) => {
+    due.push(run);
+    return () => {};
+  };
+  const builds = new IndexBuilds({ now: () => (time += 10), random: () => 0, schedule });
+  for (const name of ["a", "b", "c"]) {
+    const request = transactionOf(defineOf({ key: "id", indexes: { [name]: { on: ["seat"] } } }));
+    void builds.start(writesToBuild(request, machine)[0]!, machine);
+  }
+  while (builds.isBuilding) {
+    expect(due).toHaveLength(1);
+    due.pop()!();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+});

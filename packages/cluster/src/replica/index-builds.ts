@@ -5,26 +5,16 @@
  */
 import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
 import { isKhonsuError, type KhonsuError, type Runtime } from "@khonsu/core";
-import {
-  applyTableChange,
-  combiningForTable,
-  decodeTableChange,
-  isAlteration,
-  type Steps,
-} from "@khonsu/core/tables";
+import { applyTableChange, combiningForTable, decodeTableChange, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { Command } from "../shard/command.ts";
 import { BUILDS_VERSION } from "../shard/feature-versions.ts";
 import { readFootprint } from "../shard/footprint.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
+import { changesIn, indexChangesIn, nameOfChange } from "../shard/tables/index-changes.ts";
 import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
-import {
-  changesDefinition,
-  type MergeStep,
-  type ShardTransaction,
-  type Write,
-} from "../shard/transaction.ts";
-import { inSlices } from "../time/slices.ts";
+import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
+import { inSlices, type NextTurn, sharedNextTurn } from "../time/slices.ts";
 
 /** How long a finished build is kept for its commit, in milliseconds. */
 const KEPT_MS = 60_000;
@@ -44,24 +34,26 @@ interface Build extends BuiltIndexes {
   violation?: KhonsuError;
 }
 
-/**
- * The writes to announce before the transaction is proposed, without their rows. An alteration adds no index.
- */
-export function writesToBuild({ writes }: ShardTransaction, machine: ShardStateMachine): Write[] {
+/** The writes to announce before the transaction is proposed, without their rows. */
+export function writesToBuild(
+  { writes }: Pick<ShardTransaction, "writes">,
+  machine: ShardStateMachine,
+): Write[] {
   if (machine.featureVersion < BUILDS_VERSION) return [];
-  return writes
-    .filter((write) => changesIn(write).some(({ change }) => !isAlteration(change!)))
-    .filter(({ key }) => (machine.versions.newest(key)?.value?.byteLength ?? 0) >= LARGE_BYTES)
-    .map((write) => ({ ...write, operation: { kind: "merge", steps: changesIn(write) } }));
+  const isLarge = ({ key }: Write) => (machine.versions.newest(key)?.value?.byteLength ?? 0) >= LARGE_BYTES;
+  return indexChangesIn(writes).filter(isLarge);
 }
 
 /** @internal */
 export class IndexBuilds {
   readonly #runtime: Runtime;
   readonly #builds = new Map<string, Build>();
+  /** Each partition of a table has a build of its own. */
+  readonly #nextTurn: NextTurn;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
+    this.#nextTurn = sharedNextTurn(runtime);
   }
 
   get isBuilding(): boolean {
@@ -71,7 +63,7 @@ export class IndexBuilds {
 
   /** A retry of the transaction finds the build of its first attempt. */
   has(write: Write): boolean {
-    const known = this.#builds.get(nameOf(write));
+    const known = this.#builds.get(nameOfChange(write));
     return known !== undefined && (known.idleSince === undefined || known.table?.isIndexed === true);
   }
 
@@ -117,8 +109,10 @@ export class IndexBuilds {
       idleSince: undefined,
       holder: undefined,
     };
-    this.#builds.set(nameOf(write), build);
-    build.done = inSlices(this.#runtime, this.#whileListed(nameOf(write), build, building())).then(end, fail);
+    const name = nameOfChange(write);
+    this.#builds.set(name, build);
+    const steps = this.#whileListed(name, build, building());
+    build.done = inSlices(this.#runtime, steps, this.#nextTurn).then(end, fail);
     return build.done;
   }
 
@@ -139,7 +133,7 @@ export class IndexBuilds {
   offerTo(writes: readonly Write[]): Promise<unknown> | undefined {
     if (this.#builds.size === 0) return undefined;
     const offers = writes.filter(changesDefinition).flatMap((write) => {
-      const build = this.#builds.get(nameOf(write));
+      const build = this.#builds.get(nameOfChange(write));
       if (build === undefined) return [];
       return build.done.then(() => build.holder === undefined && offerIndexes(changesIn(write), build));
     });
@@ -154,14 +148,15 @@ export class IndexBuilds {
   violationOf(write: Write, started: readonly unknown[]): KhonsuError | undefined {
     const { operation } = write;
     if (operation.kind !== "merge" || changesIn(write).length < operation.steps.length) return undefined;
-    const build = this.#builds.get(nameOf(write));
+    const build = this.#builds.get(nameOfChange(write));
     return build !== undefined && started.includes(build.done) ? build.violation : undefined;
   }
 
   /** Called after `command` was applied. A commit keeps the indexes; an abort leaves them to the retry. */
   note(command: Extract<Command, { id: unknown }>, { kind }: ShardStatus): void {
     if (this.#builds.size === 0) return;
-    const names = "request" in command ? command.request.writes.filter(changesDefinition).map(nameOf) : [];
+    const names =
+      "request" in command ? command.request.writes.filter(changesDefinition).map(nameOfChange) : [];
     for (const [name, build] of this.#builds) {
       const isHolder = build.holder !== undefined && compareTransactionIds(build.holder, command.id) === 0;
       if (kind === "aborted") {
@@ -181,12 +176,4 @@ export class IndexBuilds {
     for (const [name, { idleSince = now, keptMs }] of this.#builds)
       if (now - idleSince > keptMs) this.#builds.delete(name);
   }
-}
-
-function changesIn({ operation }: Write): MergeStep[] {
-  return operation.kind === "merge" ? operation.steps.filter(({ change }) => change !== undefined) : [];
-}
-
-function nameOf(write: Write): string {
-  return JSON.stringify([write.key, ...changesIn(write).map(({ change }) => change)]);
 }

@@ -39,6 +39,7 @@ import { keyedStepOf, lookupKeyOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 
 type Shard = Pick<ShardLog, "builds" | "machine">;
+type Written = Pick<ShardTransaction, "uploads" | "writes">;
 
 /** The objects that describe a changed row, each of its cells, and each of its locks. */
 const [ROW_BYTES, CELL_BYTES, LOCK_BYTES] = [400, 40, 500];
@@ -61,7 +62,7 @@ export const ESTIMATED_BYTES_MIN = 2 ** 22;
  * @returns undefined if it needs little; `key` is the write that needs the most
  */
 export function estimateMemory(
-  transaction: ShardTransaction,
+  transaction: Written,
   takesLocks: boolean,
   shard: Shard,
 ): (MemoryEstimate & { readonly key: string }) | undefined {
@@ -83,7 +84,7 @@ export function estimateMemory(
 
 function estimateWrite(
   write: Write,
-  transaction: ShardTransaction,
+  transaction: Written,
   takesLocks: boolean,
   { builds, machine }: Shard,
 ): MemoryEstimate | undefined {
@@ -233,7 +234,7 @@ function indexesAfter({ operation }: Write, definition: string) {
 }
 
 /** The encoded rows of a write, including those that were uploaded. */
-function payloadsOf(write: Write, transaction: ShardTransaction, machine: ShardStateMachine): Uint8Array[] {
+function payloadsOf(write: Write, transaction: Written, machine: ShardStateMachine): Uint8Array[] {
   const { uploads, writes } = transaction;
   const uploaded = uploads && machine.uploads.partsByPosition(uploads);
   const payloads: Uint8Array[] = [];

@@ -51,6 +51,7 @@ import { AdvisoryLocks } from "./locks/advisory-locks.ts";
 import { ReplicaLocks } from "./locks/local-locks.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { TakenDigest } from "./received-digest.ts";
+import { RequestedBuilds } from "./requested-builds.ts";
 import type { ShardLog } from "./shard-log.ts";
 import { SnapshotLeases } from "./snapshot-leases.ts";
 import { StaleReads } from "./stale-reads.ts";
@@ -127,6 +128,7 @@ export class ShardReplica {
   readonly uploads: UploadService;
   readonly #options: ShardReplicaOptions;
   readonly #acknowledgements: Acknowledgements;
+  readonly #builds: RequestedBuilds;
   readonly #certifications: Certifications;
   readonly #changeWaits: ChangeWaits;
   readonly #features: FeatureSwitch;
@@ -148,6 +150,7 @@ export class ShardReplica {
       recover: (id) => this.#clear(id, TIMESTAMP_MAX, false, new PendingResponses(), this.#deadline()),
     });
     this.#features = new FeatureSwitch(options);
+    this.#builds = new RequestedBuilds(options);
     this.#acknowledgements = new Acknowledgements(options);
     this.#certifications = new Certifications({
       ...options,
@@ -232,6 +235,10 @@ export class ShardReplica {
           return await this.#reportVersion(request);
         case "upload":
           return await this.uploads.serve(request);
+        case "build":
+          return (await this.#builds.request(request.writes))
+            ? { kind: "valid" }
+            : { kind: "outdated", clock: this.log.machine.clock };
       }
     } catch (error) {
       return { kind: "unavailable", message: messageOf(error) };

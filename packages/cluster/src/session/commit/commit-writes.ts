@@ -10,6 +10,7 @@ import { jittered, pause } from "../../time/pause.ts";
 import { shardTransactions } from "../shard-transactions.ts";
 import { withoutUncheckedResolutions } from "../snapshots/snapshot-baseline.ts";
 import { CommitUploads } from "../uploads/commit-uploads.ts";
+import { awaitIndexes } from "./await-indexes.ts";
 import type { CommitAttempt } from "./commit-attempt.ts";
 import { refusalIn } from "./commit-errors.ts";
 import { homeOf } from "./home-shard.ts";
@@ -44,6 +45,8 @@ export async function commitWrites(attempt: CommitAttempt): Promise<Commitment> 
       if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) await confirmRefusal(attempt);
       throw error;
     }
+    const indexes = awaitIndexes(attempt, intended);
+    if (indexes !== undefined) await indexes;
     let requests = withoutUncheckedResolutions(tx, intended);
     if (attempt.uploads !== undefined || CommitUploads.isNeeded(tx, requests)) {
       const mustEncodeAgain = attempt.uploads === undefined && hasPartialRecords(requests);

@@ -2,7 +2,7 @@
 import * as wire from "../../protobuf/fields.ts";
 import * as hooks from "../hooks/request.ts";
 import { Entry } from "./entry.ts";
-import { TransactionId, RowsRead, KeyRange, PointRead, Commitment, Outcome, Refusal, RowsChange } from "./transaction.ts";
+import { TransactionId, Write, RowsRead, KeyRange, PointRead, Commitment, Outcome, Refusal, RowsChange } from "./transaction.ts";
 import { UploadRequest, UploadResponse } from "./upload.ts";
 import { KeyLayout, MigrationState } from "./migration.ts";
 
@@ -10,7 +10,7 @@ const READ_TIME_VALUES = ["exact", "at-least", "newest"] as const;
 
 const KIND_VALUES = ["committed", "aborted", "expired"] as const;
 
-export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | { readonly kind: "claim"; readonly request: ClaimRequest } | { readonly kind: "awaitClaim"; readonly token: number } | UploadRequest;
+export type ShardRequest = { readonly kind: "command"; readonly command: Entry } | { readonly kind: "inquire"; readonly id: TransactionId } | ReadRequest | IdentitiesRequest | { readonly kind: "validate"; readonly validation: Validation } | ChangesRequest | { readonly kind: "awaitChange"; readonly validation: Validation } | { readonly kind: "turn"; readonly request: LockRequest } | ReachRequest | MigrationRequest | FeatureVersionRequest | { readonly kind: "claim"; readonly request: ClaimRequest } | { readonly kind: "awaitClaim"; readonly token: number } | UploadRequest | BuildRequest;
 export const ShardRequest: wire.Codec<ShardRequest> = {
   write(writer, value) {
     if (value.kind === "command") wire.writeNested(writer, 1, Entry, value.command);
@@ -27,6 +27,7 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
     if (value.kind === "claim") wire.writeNested(writer, 13, ClaimRequest, value.request);
     if (value.kind === "awaitClaim") writer.presentUint(14, value.token);
     if (value.kind === "upload") wire.writeNested(writer, 20, UploadRequest, value);
+    if (value.kind === "build") wire.writeNested(writer, 21, BuildRequest, value);
   },
   read(reader) {
     let $request: ShardRequest | undefined;
@@ -47,11 +48,33 @@ export const ShardRequest: wire.Codec<ShardRequest> = {
         case 13: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = { kind: "claim", request: reader.nested(ClaimRequest.read) }; break;
         case 14: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = { kind: "awaitClaim", token: reader.uint() }; break;
         case 20: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(UploadRequest.read); break;
+        case 21: seen = wire.once(reader, seen, 1, "ShardRequest.request"); $request = reader.nested(BuildRequest.read); break;
         default: throw reader.unsupported(`ShardRequest has field ${field}`);
       }
     }
     if ($request === undefined) throw reader.malformed("ShardRequest has no request");
     const value = $request;
+    return value;
+  },
+};
+
+export type BuildRequest = {
+  readonly kind: "build";
+  readonly writes: readonly Write[];
+};
+export const BuildRequest: wire.Codec<BuildRequest> = {
+  write(writer, value) {
+    for (const item of value.writes) wire.writeNested(writer, 1, Write, item);
+  },
+  read(reader) {
+    let $writes: BuildRequest["writes"] = wire.NO_ITEMS;
+    for (let field = reader.field(); field !== 0; field = reader.field()) {
+      switch (field) {
+        case 1: $writes = wire.append($writes, reader.nested(Write.read)); break;
+        default: throw reader.unsupported(`BuildRequest has field ${field}`);
+      }
+    }
+    const value: wire.Mutable<BuildRequest> = { kind: "build", writes: $writes };
     return value;
   },
 };

@@ -159,8 +159,8 @@ export class RequestDispatcher {
     const { earlierClients, validator, shards } = this.#options;
     const decoded = decodeShardRequest(body);
     validator.checkShardRequest(shard, decoded);
-    // A claim makes writers wait.
-    const isOfWriter = decoded.kind === "upload" || decoded.kind === "claim";
+    // A claim makes writers wait, and a build takes memory.
+    const isOfWriter = decoded.kind === "upload" || decoded.kind === "claim" || decoded.kind === "build";
     if (mine.principal !== undefined && isOfWriter) assertMayWrite(mine.principal());
     const kind = isWait(decoded) ? "waits" : "calls";
     this.#enter(kind, body.length, mine);

@@ -123,6 +123,11 @@ describe("a request to a shard", () => {
         request: { token: 1, since: at(1), holdMs: 1, keys: Array(65_537).fill("a"), ranges: [], rows: [] },
       },
     ],
+    [
+      "to build the indexes of too many keys",
+      1,
+      { kind: "build", writes: Array(65_537).fill({ key: "a", operation: { kind: "merge", steps: [] } }) },
+    ],
     ["for identities of another shard", 1, { kind: "identities", keys: [keyOf[3]!] }],
     ["to validate keys of another shard", 2, { kind: "validate", validation }],
     ["for a change elsewhere", 2, { kind: "awaitChange", validation }],

@@ -92,6 +92,10 @@ export class RequestValidator {
       }
       case "awaitClaim":
         return;
+      case "build":
+        // A shard builds nothing for a key that it does not have.
+        this.#checkSize(message.writes.length, 0);
+        return;
       case "upload":
         // Pieces name no keys. The commit that refers to them does.
         return;
