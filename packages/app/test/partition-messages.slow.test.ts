@@ -165,7 +165,9 @@ async function messagesPerCall(shards: number): Promise<number> {
     let idle = await shops.round();
     // The leaders of a new cluster still spread over its nodes.
     while (idle.has("accept")) idle = await shops.round();
-    const busy = await shops.round(GAP_MS);
+    let busy = await shops.round(GAP_MS);
+    // Each node extends the routes of outcomes every few seconds, however many calls it serves (AP-15).
+    if (busy.has("shard request")) busy = await shops.round(GAP_MS);
     expect(busy.get("shard request")).toBeUndefined();
     const calls = busy.get("call")!;
     const byKind = Array.from(busy, ([kind, count]) => [kind, (count - (idle.get(kind) ?? 0)) / calls]);

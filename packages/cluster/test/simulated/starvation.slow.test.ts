@@ -37,6 +37,13 @@ const lookingUp: Stream = async (tx, id) => {
     .page({ prefix: [id] });
   await bothWays(tx, id);
 };
+const readingRanges: Stream = async (tx, id) => {
+  await tx
+    .table(EVEN, Seat)
+    .by("bySeat")
+    .page({ prefix: [id] });
+  await oneWay(tx, 200 + id);
+};
 const readingAndWriting: Stream = async (tx, id) => {
   await tx.table(EVEN, Seat).get(100);
   await oneWay(tx, id);
@@ -53,12 +60,12 @@ const both =
   };
 const seats = (tx: ClusterTransaction) => tx.table(EVEN, Seat);
 const deleteRange: Body = (tx) => seats(tx).deleteRange({ to: [50] });
+const insertSeat: Body = async (tx) => seats(tx).upsert({ id: 0, seat: 0 });
 const scan: Body = async (tx) => {
   for await (const _ of tx.scan({ from: EVEN, to: `${EVEN}0` }));
 };
 
-/** The number limits the attempts. Beside equally wide rivals, only those that meet locks make a claim. */
-const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
+const CASES: [string, Stream, Body[], IsolationLevel?][] = [
   ["an index", oneWay, [index(EVEN)]],
   ["a write of the whole table", oneWay, [replace]],
   ["a write of the whole table at a snapshot", bothWays, [both((tx) => tx.read("other"), replace)]],
@@ -67,7 +74,7 @@ const CASES: [string, Stream, Body[], IsolationLevel?, number?][] = [
   ["the deletion of a range", bothWays, [deleteRange]],
   ["a scan and a write", oneWay, [both(scan, async (tx) => tx.write("other", batch(1)))]],
   ["a write of a row that all read", reading, [async (tx) => seats(tx).update(100, { seat: 1 })]],
-  ["the deletion of a range beside other ranges", lookingUp, [deleteRange], "serializable", 12],
+  ["a write into a range that the table's writers read", readingRanges, [insertSeat]],
   [
     "a write of a row that the table's writers read",
     readingAndWriting,
@@ -131,15 +138,24 @@ async function attemptsOf(
   return count;
 }
 
-test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable", attemptsMax = 5) =>
+test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
   inCluster({ isOnTime: true }, async (cluster) => {
     const run = (session: ClusterSession) =>
       Promise.all(bodies.map((body) => attemptsOf(session, body, { isolation })));
     const { result: counts, longestMs } = await beside(cluster, stream, run);
-    expect(Math.max(...counts)).toBeLessThanOrEqual(attemptsMax);
+    expect(Math.max(...counts)).toBeLessThanOrEqual(5);
     expect(longestMs).toBeLessThan(700);
   }),
 );
+
+// The leader cannot tell such rivals from peers, so the loser requests a claim after a second (ADR 19).
+test("the deletion of a range ends beside writers that read other ranges", () =>
+  inCluster({ isOnTime: true }, async (cluster) => {
+    const run = (session: ClusterSession) => attemptsOf(session, deleteRange, {});
+    const { result, longestMs } = await beside(cluster, lookingUp, run, { limitMs: 1500 });
+    expect(result).toBeLessThanOrEqual(20);
+    expect(longestMs).toBeLessThan(700);
+  }));
 
 /** Only its keys show the leader that one of these commits repeats another (ADR 19). */
 describe("attempts that share no token", () => {
