@@ -23,6 +23,11 @@ export function partitionKey({ table, count, number, isCopy }: PartitionName): s
   return `${PARTITION_PREFIX}${table}\u0000${count}${isCopy ? "*" : "."}${number}`;
 }
 
+/** The keys of all partitions of a table, by their numbers. @internal */
+export function partitionKeys(table: string, count: number, isCopy = false): string[] {
+  return Array.from({ length: count }, (_, number) => partitionKey({ table, count, number, isCopy }));
+}
+
 /** @internal */
 export function isPartitionKey(key: string): boolean {
   return key.charCodeAt(0) === 0 && partitionNameOf(key) !== undefined;

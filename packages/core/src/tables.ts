@@ -32,6 +32,7 @@ export {
   PARTITIONS_END,
   type PartitionName,
   partitionKey,
+  partitionKeys,
   partitionNameOf,
   tableOfKey,
 } from "./partition-key.ts";

@@ -10,7 +10,7 @@
  */
 import { type RowType, rowType } from "@khonsu/core";
 import { Utf8 } from "@khonsu/core/apache-arrow";
-import { internalsOf, partitionKey } from "@khonsu/core/tables";
+import { internalsOf, partitionKeys } from "@khonsu/core/tables";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { App } from "../definition.ts";
@@ -21,9 +21,7 @@ import { type RoutedApp, routedBy } from "../partition-routes.ts";
 
 const COUNT = 16;
 /** They are placed like partitions, and so spread evenly over the shards. */
-const COPIES = Array.from({ length: COUNT }, (_, number) =>
-  partitionKey({ table: "khonsu.deployment.v1", count: COUNT, number, isCopy: false }),
-);
+const COPIES = partitionKeys("khonsu.deployment.v1", COUNT);
 const ROW = "last";
 const RecordRow = rowType({ name: new Utf8(), value: new Utf8() }, { key: "name" });
 /** How much later than the first copy the others may respond, in milliseconds. It covers an election. */

@@ -2,7 +2,7 @@
  * AP-59: the job tables of partitions exist before the first job. A new table has to copy the settings from
  * their shard, so a partition could otherwise add no job while that shard is down.
  */
-import { partitionKey } from "@khonsu/core/tables";
+import { partitionKeys } from "@khonsu/core/tables";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import type { RoutedApp } from "../partition-routes.ts";
 import { partsOfRoute } from "../route.ts";
@@ -13,12 +13,7 @@ import { READING } from "./job-table.ts";
 export function partitionRoutesOf({ defined, partitions }: RoutedApp): string[] {
   const functions = Object.values(defined).filter(({ kind }) => kind !== "query");
   const tables = new Set(functions.flatMap(({ route }) => partsOfRoute(route)?.table ?? []));
-  return [...tables].flatMap((table) => {
-    const count = partitions.get(table) ?? 0;
-    return Array.from({ length: count }, (_, number) =>
-      partitionKey({ table, count, number, isCopy: false }),
-    );
-  });
+  return [...tables].flatMap((table) => partitionKeys(table, partitions.get(table) ?? 0));
 }
 
 export async function openPartitionJobs(app: RoutedApp, store: AppStore): Promise<void> {

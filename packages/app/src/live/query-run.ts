@@ -49,6 +49,11 @@ export class QueryRun {
     this.#start(caller, request).catch((error) => this.#fail(error));
   }
 
+  /** Whether the store serves it. */
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
   /** Call it only after a result. Queries of one store that do so in the same turn read the same snapshot. */
   runAgain(): void {
     this.#query!.outdate();

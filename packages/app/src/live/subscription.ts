@@ -37,8 +37,6 @@ export class Subscription {
   #running: PromiseWithResolvers<void> | undefined = undefined;
   /** The replies that the listener has; undefined until it has been called. */
   #sent: readonly string[] | undefined = undefined;
-  /** Whether the store serves the present run. */
-  #isConnected = true;
   /** Whether the listener has had no result since it was told of an outage. */
   #isShownStale = false;
 
@@ -127,7 +125,6 @@ export class Subscription {
     const listener = this.#listener;
     source.onClose.add(this.#onClose);
     this.#isRetargeted = false;
-    this.#isConnected = true;
     this.#running ??= Promise.withResolvers();
     this.#run?.stop();
     this.#run = new QueryRun(source, caller, request, {
@@ -156,7 +153,6 @@ export class Subscription {
   }
 
   #onConnectionChange(connected: boolean): void {
-    this.#isConnected = connected;
     if (connected) this.#rejoin();
     else this.#leaveRounds();
   }
@@ -172,7 +168,7 @@ export class Subscription {
   }
 
   #rejoin(): void {
-    if (this.state !== "stale" || !this.#isConnected || this.#running !== undefined) return;
+    if (this.state !== "stale" || !this.#run?.isConnected || this.#running !== undefined) return;
     this.state = "lagging";
     this.#onEvent(true);
   }

@@ -5,7 +5,7 @@ import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { KhonsuError } from "../errors.ts";
-import { isPartitionKey, partitionKey } from "../partition-key.ts";
+import { isPartitionKey, partitionKeys } from "../partition-key.ts";
 import { columnsOfKey, splitKey } from "../row-codec/composite-key.ts";
 import { isSamePartitioning, type Partitioning } from "../row-codec/partitioning.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
@@ -56,7 +56,7 @@ export class PartitionLayout {
     this.table = table;
     this.partitioning = partitioning;
     this.isCopied = isCopy;
-    const keys = Array.from({ length: count }, (_, number) => partitionKey({ table, count, number, isCopy }));
+    const keys = partitionKeys(table, count, isCopy);
     // V8 compares the names of properties by their addresses, and other strings by their characters.
     this.keys = Object.keys(Object.fromEntries(keys.map((key) => [key, true])));
   }

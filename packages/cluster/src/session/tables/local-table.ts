@@ -143,12 +143,11 @@ class LocalTable implements TableAccess {
       this.buffer = buffer;
       this.#notedAt = -1;
     }
-    ({ table: this.table, snapshot: this.#snapshot } = this.#rows.reader(this.#name));
+    const reader = this.#rows.reader(this.#name);
+    ({ table: this.table, snapshot: this.#snapshot } = reader);
     const { confinement } = state;
     const isTested = confinement?.onWait !== undefined && this.#locks?.mayConcern(this.#name) === true;
-    this.#locked = isTested
-      ? new LockedTable(this.#name, this.#rows.reader(this.#name), this.#locks!, confinement)
-      : undefined;
+    this.#locked = isTested ? new LockedTable(this.#name, reader, this.#locks!, confinement) : undefined;
     state.lease.noteRead();
     return true;
   }
