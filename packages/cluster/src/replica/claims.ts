@@ -5,8 +5,8 @@
  * or keeps waiting, and holds back its rivals until it commits, or for a bounded time.
  *
  * A retry has a new id. So the claim belongs to its peers: all transactions that use the key as widely. Its
- * rivals may do so too, with other rows or ranges. Attempts that repeatedly meet locks with the same rows or
- * ranges therefore get a second claim, whose peers must use those rows or ranges.
+ * rivals may do so too, with other rows or ranges. Attempts that repeatedly meet locks with the same rows, or
+ * are refused with the same ranges, therefore get a second claim, whose peers must use those rows or ranges.
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
@@ -150,7 +150,8 @@ export class Claims {
     const isPhantom = refusal.kind === "conflict" && refusal.conflict === "phantom";
     const scanned = isPhantom ? request.ranges.find((range) => contains(range, refusal.key)) : undefined;
     // Writers of one row conflict too, and their retries may use other rows. Advisory locks order those.
-    const signature = refusal.kind === "busy" ? this.#signatureOf(request, key) : undefined;
+    const isRecognizable = refusal.kind === "busy" || readOf(request, key) === PART;
+    const signature = isRecognizable ? this.#signatureOf(request, key) : undefined;
     const claims = this.#claimsOf(id, request, scanned ?? key, signature);
     for (const claim of claims) {
       if (refusal.kind === "conflict") claim.isOnlyLocked = false;

@@ -148,14 +148,15 @@ test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
   }),
 );
 
-// The leader cannot tell such rivals from peers, so the loser requests a claim after a second (ADR 19).
-test("the deletion of a range ends beside writers that read other ranges", () =>
-  inCluster({ isOnTime: true }, async (cluster) => {
+// Only the ranges tell these rivals from peers, which takes the leader one more refusal (ADR 19).
+test.each([1, 2, 3])("the deletion of a range ends beside writers that read other ranges, seed %i", (seed) =>
+  inCluster({ isOnTime: true, seed }, async (cluster) => {
     const run = (session: ClusterSession) => attemptsOf(session, deleteRange, {});
-    const { result, longestMs } = await beside(cluster, lookingUp, run, { limitMs: 1500 });
-    expect(result).toBeLessThanOrEqual(20);
+    const { result, longestMs } = await beside(cluster, lookingUp, run);
+    expect(result).toBeLessThanOrEqual(8);
     expect(longestMs).toBeLessThan(700);
-  }));
+  }),
+);
 
 /** Only its keys show the leader that one of these commits repeats another (ADR 19). */
 describe("attempts that share no token", () => {
