@@ -2,7 +2,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
 import { describe, expect, test } from "vitest";
-import { Order, OWN, openShops, Till, type Timed } from "./shops.ts";
+import { Item, Label, Order, OWN, openShops, type ShopBody, Till, type Timed } from "./shops.ts";
 import { resultsOf } from "./stores.ts";
 
 /** Far below `stallMs`. */
@@ -77,6 +77,96 @@ describe.each<
     for (const [code, ms] of await runtime.settle(Promise.all(blocked)))
       expect([code, ms < 21_000]).toEqual([expect.stringMatching(/KHONSU_(UNAVAILABLE|TIMEOUT)/), true]);
   });
+});
+
+const readShelf = (tx: TransactionContext, shop: number) =>
+  tx
+    .table("items", Item)
+    .by("byPlace")
+    .count({ prefix: [shop, 2, 2] });
+
+test.each<[string, (tx: TransactionContext, shop: number) => unknown, ShopBody]>([
+  [
+    "moves a row into a locked range in two steps",
+    readShelf,
+    async ({ tables }, shop) => {
+      await tables.items.update([shop, 1], { aisle: 2 });
+      await tables.items.update([shop, 1], { shelf: 2 });
+    },
+  ],
+  [
+    "changes a locked parent and deletes another row",
+    (tx, shop) => tx.table("labels", Label).insert({ shop, id: 1, item: 1 }),
+    async ({ tables }, shop) => {
+      await tables.items.update([shop, 1], { aisle: 2 });
+      await tables.items.delete([shop, 2]);
+    },
+  ],
+  [
+    "writes too many rows for a test of the locked range",
+    readShelf,
+    async ({ tables }, shop) => {
+      for (let id = 3; id < 4200; id++) await tables.items.upsert({ shop, id, aisle: 1, shelf: 1 });
+    },
+  ],
+  [
+    "runs alone, and needs a locked row and a busy one",
+    readShelf,
+    async ({ tables, tx }, shop) => {
+      await tx.nested(() => {});
+      await tables.items.update([shop, 1], { aisle: 2, shelf: 2 });
+      await tables.tills.update(shop, { cents: 0 });
+    },
+  ],
+])("a call that %s holds up no other", async (_, lock, body) => {
+  using subject = await openShops();
+  const { calls, perform, runtime, shopsIn, timed } = subject;
+  const [shop, neighbour] = shopsIn(OWN);
+  const stocking = perform(shop, async ({ tables }) => {
+    for (const id of [1, 2]) await tables.items.insert({ shop, id, aisle: 1, shelf: 1 });
+  });
+  await resultsOf(subject, [stocking, calls.sell({ shop })]);
+  await subject.leavePrepared(async (tx) => {
+    await tx.table("tills", Till).upsert({ shop: shopsIn(0)[0], cents: 1 });
+    await lock(tx, shop);
+  });
+  const [blocked, others]: [Timed[], Timed[]] = [[], []];
+  for (let round = 0; round < 32; round++) {
+    if (round === 2) blocked.push(timed(perform(shop, body)));
+    others.push(timed(calls.sell({ shop })), timed(calls.sell({ shop: neighbour })));
+    await runtime.elapse(100);
+  }
+  await subject.restart(0);
+  const ended = await runtime.settle(Promise.all(others));
+  expect(ended.filter(([cents]) => typeof cents !== "number")).toEqual([]);
+  expect(Math.max(...ended.map(([, ms]) => ms))).toBeLessThan(AT_ONCE_MS);
+  for (const [result, ms] of await runtime.settle(Promise.all(blocked)))
+    expect([result ?? "done", ms > 2000]).toEqual(["done", true]);
+});
+
+test("calls that meet a lock only in one commit are divided, and all end at once", async () => {
+  using subject = await openShops();
+  const { calls, perform, runtime, shopsIn, timed } = subject;
+  const [shop] = shopsIn(OWN);
+  const stocking = perform(shop, async ({ tables }) => {
+    for (const id of [1, 2]) await tables.items.insert({ shop, id, aisle: 1, shelf: 1 });
+  });
+  await resultsOf(subject, [stocking]);
+  await subject.leavePrepared(async (tx) => {
+    await tx.table("tills", Till).upsert({ shop: shopsIn(0)[0], cents: 1 });
+    await tx.table("labels", Label).insert({ shop, id: 1, item: 1 });
+  });
+  await resultsOf(subject, [calls.sell({ shop })]);
+  await runtime.elapse(200);
+  const batch = [
+    perform(shop, async ({ tables }) => tables.items.update([shop, 1], { aisle: 2 })),
+    calls.sell({ shop }),
+    perform(shop, async ({ tables }) => (await tables.items.deleteRange({ prefix: [shop, 2] })) > 0),
+  ];
+  const ended = await runtime.settle(Promise.all(batch.map(timed)));
+  expect(ended.map(([result, ms]) => [result, ms < AT_ONCE_MS])).toEqual(
+    [true, 2, true].map((each) => [each, true]),
+  );
 });
 
 test("a batch that reads a row after its lock has gone sees what was committed below its snapshot", async () => {

@@ -15,12 +15,25 @@ export const OWN = 1;
 const int = new Int32();
 export const Till = rowType({ shop: int, cents: int }, { key: "shop", partitionBy: ["shop"] });
 export const Order = rowType({ shop: int, id: serial() }, { key: ["shop", "id"], partitionBy: ["shop"] });
-const tables = { tills: Till, orders: Order };
+export const Item = rowType(
+  { shop: int, id: int, aisle: int, shelf: int },
+  { key: ["shop", "id"], partitionBy: ["shop"], indexes: { byPlace: { on: ["shop", "aisle", "shelf"] } } },
+);
+export const Label = rowType(
+  { shop: int, id: int, item: int },
+  {
+    key: ["shop", "id"],
+    partitionBy: ["shop"],
+    references: { item: { on: ["shop", "item"], table: "items" } },
+  },
+);
+const tables = { tills: Till, orders: Order, items: Item, labels: Label };
 const layout = PartitionLayout.of("tills", { by: ["shop"], count: 16 });
 export const partitionOf = (shop: number) => layout.keys[layout.numberOfKey("shop", shop)!]!;
 
 type Tables = typeof tables;
 type Body = (tx: TransactionContext) => unknown;
+export type ShopBody = (context: MutationContext<Tables, "public">, shop: number) => Promise<unknown>;
 export type Timed = Promise<[result: unknown, milliseconds: number]>;
 export type Shops = Awaited<ReturnType<typeof openShops>>;
 
@@ -31,7 +44,7 @@ async function add({ tables }: MutationContext<Tables, "public">, shop: number) 
 }
 
 /** Each call of `sell` notes the timestamp of its commit, and each run the other shops. */
-function shopsApp(commits: number[], runs: number[][]) {
+function shopsApp(commits: number[], runs: number[][], bodies: ShopBody[]) {
   const { define, mutation } = app({ tables });
   const ofShop = {
     access: "public",
@@ -55,6 +68,7 @@ function shopsApp(commits: number[], runs: number[][]) {
       run: async ({ tables }, { shop, id }) => (await tables.orders.insert({ shop, id }))[1],
     }),
     count: mutation({ ...ofShop, run: ({ tables }, { shop }) => tables.orders.count({ prefix: [shop] }) }),
+    perform: mutation({ ...ofShop, run: (context, { shop, id }) => bodies[id!]!(context, shop) }),
   });
 }
 
@@ -64,8 +78,8 @@ export async function openShops() {
   const nodeOf = (shard: number) => placement.replicasOf(shard)[0]!;
   const node = nodes.node(nodeOf(OWN));
   const store = node.session();
-  const [commits, runs]: [number[], number[][]] = [[], []];
-  const { running } = await start(shopsApp(commits, runs), { runtime, store });
+  const [commits, runs, bodies]: [number[], number[][], ShopBody[]] = [[], [], []];
+  const { running } = await start(shopsApp(commits, runs, bodies), { runtime, store });
   return {
     runtime,
     store,
@@ -73,6 +87,8 @@ export async function openShops() {
     runs,
     running,
     calls: running.internal,
+    /** Calls a mutation of the shop that has this body. */
+    perform: (shop: number, body: ShopBody) => running.internal.perform({ shop, id: bodies.push(body) - 1 }),
     /** They are all in one partition. */
     shopsIn(shard: number) {
       const key = layout.keys.find((each) => placement.shardOf(each) === shard);

@@ -76,6 +76,8 @@ export interface LocalLocks {
     row: KeyValue | null,
     affects: (read: IndexRead) => boolean,
   ): TransactionId | undefined;
+  /** Whether the certifier would refuse the commit for a lock that is older than a commit waits for one. */
+  meetsOverdueLock(request: ShardTransaction): boolean;
   /** Resolves once the transaction is decided, or after about a second. Never rejects. */
   waitFor(holder: TransactionId): Promise<void>;
 }

@@ -163,6 +163,7 @@ export class ClusterTransaction
   /** @internal */
   insteadOfWaiting(onWait: ((wait: Wait) => never) | undefined): void {
     this.#confinement.onWait = onWait;
+    this.#confinement.isBatch = true;
   }
 
   get #confinement(): Confinement {

@@ -4,8 +4,9 @@
  */
 import type { TransactionId } from "@khonsu/2pc";
 import type { RemoteAccess, Wait } from "@khonsu/core/tables";
+import { ClusterError } from "../errors.ts";
 import type { LocalLocks, ShardAccess } from "../ports/shard-access.ts";
-import type { RowsRead } from "../shard/transaction.ts";
+import type { RowsRead, ShardTransaction } from "../shard/transaction.ts";
 
 export class Confinement {
   /** The partition to which the transaction is routed. */
@@ -15,6 +16,8 @@ export class Confinement {
   otherShard: number | undefined = undefined;
   /** Set while it must not wait. */
   onWait: ((wait: Wait) => never) | undefined = undefined;
+  /** Whether it is the transaction of a batch, and not that of a call which runs alone. */
+  isBatch = false;
   readonly #shards: ShardAccess;
 
   constructor(shards: ShardAccess) {
@@ -44,6 +47,20 @@ export class Confinement {
   /** Does nothing without a holder. */
   leaveFor(locks: LocalLocks, holder: TransactionId | undefined): void {
     if (holder !== undefined) this.onWait!(() => locks.waitFor(holder));
+  }
+
+  /**
+   * Some locks are met only by the commit as a whole, which would wait for them in each attempt. A
+   * batch fails for good instead, so that it is halved. Any other transaction backs off, and claims nothing.
+   *
+   * @throws ClusterError `KHONSU_WRITE_CONFLICT`
+   */
+  checkCommit(requests: ReadonlyMap<number, ShardTransaction>): void {
+    for (const [shard, request] of requests) {
+      if (this.#shards.locksOf?.(shard)?.meetsOverdueLock(request) !== true) continue;
+      const message = "Cannot commit: it needs rows of a transaction that is still undecided";
+      throw new ClusterError("KHONSU_WRITE_CONFLICT", message, { retryable: !this.isBatch });
+    }
   }
 }
 

@@ -6,7 +6,8 @@ import type { KeyValue } from "@khonsu/core/values";
 import type { LocalLocks } from "../../ports/shard-access.ts";
 import type { IndexRead } from "../../shard/footprint.ts";
 import { preparedOn } from "../../shard/read.ts";
-import type { RowsRead } from "../../shard/transaction.ts";
+import type { Prepared } from "../../shard/state-machine.ts";
+import type { RowsRead, ShardTransaction } from "../../shard/transaction.ts";
 import type { ShardLog } from "../shard-log.ts";
 
 interface ReplicaLocksOptions {
@@ -21,6 +22,8 @@ interface ReplicaLocksOptions {
 export class ReplicaLocks implements LocalLocks {
   readonly #options: ReplicaLocksOptions;
   readonly #recovering = new TransactionMap<true>();
+  /** When each prepared transaction was first noticed, by the runtime's clock. */
+  readonly #noticedAt = new WeakMap<Prepared, number>();
 
   constructor(options: ReplicaLocksOptions) {
     this.#options = options;
@@ -48,6 +51,22 @@ export class ReplicaLocks implements LocalLocks {
     }));
     const footprint = { reads: [], writes: [], ranges: [], rowReads: [], rowWrites, affects };
     return this.#options.log.machine.locks.obstacleTo(footprint)?.holder;
+  }
+
+  /** Most locks go within milliseconds, and the commit's footprint is then not worked out. */
+  meetsOverdueLock(request: ShardTransaction): boolean {
+    const { log, runtime, timeouts } = this.#options;
+    const { machine } = log;
+    if (machine.preparedCount === 0) return false;
+    const now = runtime.now();
+    const overdue: Prepared[] = [];
+    for (const prepared of machine.allPrepared()) {
+      const noticedAt = this.#noticedAt.get(prepared);
+      if (noticedAt === undefined) this.#noticedAt.set(prepared, now);
+      else if (now - noticedAt >= timeouts.lockMs) overdue.push(prepared);
+    }
+    const obstacle = overdue.length === 0 ? undefined : machine.obstacleTo(request);
+    return obstacle !== undefined && overdue.includes(machine.preparedAs(obstacle.holder)!);
   }
 
   /** The decision is usually imminent. Otherwise all that wait for it share one inquiry. */

@@ -98,6 +98,7 @@ async function send(
       const id: TransactionId = { birth: clock.next(), random, home };
       // A client that stops waiting while no request is pending reports that nothing was applied.
       if (attempt.isAbandoned) throw new Error("The commit was abandoned");
+      tx.confinement?.checkCommit(requests);
       attempt.pending = id;
       const result = await coordinator.commit(id, requests);
       const holder = claimToAwait(attempt, result);

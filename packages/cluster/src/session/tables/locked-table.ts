@@ -26,7 +26,7 @@ export class LockedTable {
     this.#confinement.leaveFor(this.#locks, this.#locks.holderAgainstRead(this.#key, read));
   }
 
-  /** The certifier repeats this test, so a lock that it misses costs only time. */
+  /** It judges only this write. `Confinement.checkCommit` finds the locks that it misses. */
   checkWrite(row: PendingRow): void {
     const holder = this.#locks.holderAgainstWrite(this.#key, row.key, (read) => this.#affects(row, read));
     this.#confinement.leaveFor(this.#locks, holder);
