@@ -2,7 +2,8 @@
  * Reads, writes and copies runs of bits. Arrow packs validity and booleans in this way, least significant bit
  * first. Source and target may begin at any bit.
  */
-import { type Data, util } from "apache-arrow";
+import type { Data } from "apache-arrow";
+import { popcnt_bit_range } from "apache-arrow/util/bit";
 
 /** Copies `count` bits. The target bits must be zero. */
 export function copyBits(
@@ -28,7 +29,7 @@ export function copyBits(
 
 /** The number of zeros among the first `count` bits. */
 export function countZeros(bitmap: Uint8Array, count: number): number {
-  return count - util.popcnt_bit_range(bitmap, 0, count);
+  return count - popcnt_bit_range(bitmap, 0, count);
 }
 
 /** Sets `count` bits to one. */

@@ -4,7 +4,8 @@
  * their primitives equal. So NaN equals NaN, and 0 equals -0.
  */
 
-import { type Data, type DataType, type Dictionary, Precision, Type, util, type Vector } from "apache-arrow";
+import { type Data, type DataType, type Dictionary, Precision, Type, type Vector } from "apache-arrow";
+import { uint16ToFloat64 } from "apache-arrow/util/math";
 import { isBitSet } from "./bitmap.ts";
 import { layoutOf } from "./layout.ts";
 import { memoize } from "./memoize.ts";
@@ -76,7 +77,7 @@ function valueReader(data: Data): KeyReader {
 function fixedReader({ type, values, stride }: Data): KeyReader {
   if (type.typeId === Type.Float) {
     const half = (type as DataType & { precision: Precision }).precision === Precision.HALF;
-    return half ? (row) => util.uint16ToFloat64(values[row]) : (row) => values[row];
+    return half ? (row) => uint16ToFloat64(values[row]) : (row) => values[row];
   }
   if (stride === 1 && type.typeId !== Type.FixedSizeBinary && type.typeId !== Type.Decimal) {
     return values instanceof BigInt64Array || values instanceof BigUint64Array

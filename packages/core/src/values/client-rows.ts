@@ -2,7 +2,8 @@
  * The write buffer of a transaction whose table is in a shard. Its cells have the positions of an empty table
  * with the same columns, or with those of its row types while the client has not seen the table.
  */
-import { DataType, type Field, Precision, type RecordBatch, Schema, util } from "apache-arrow";
+import { DataType, type Field, Precision, type RecordBatch, Schema } from "apache-arrow";
+import { float64ToUint16 } from "apache-arrow/util/math";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { integerKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
@@ -237,6 +238,6 @@ function cellOfPart(type: DataType, part: KeyValue): Cell {
   if (DataType.isDictionary(type)) return cellOfPart(type.dictionary, part);
   if (DataType.isBool(type)) return Number(String(part) === "true");
   if (DataType.isFloat(type))
-    return type.precision === Precision.HALF ? util.float64ToUint16(Number(part)) : Number(part);
+    return type.precision === Precision.HALF ? float64ToUint16(Number(part)) : Number(part);
   return (cellTypeOf(type).storage === "bytes" ? part : integerKey(BigInt(part))) as Cell;
 }

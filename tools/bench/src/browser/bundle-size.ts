@@ -17,13 +17,19 @@ const BUNDLES = {
 
 export async function bundleSizes(): Promise<{ bundle: string; "gzipped kB": number }[]> {
   const sizes = Object.entries(BUNDLES).map(async ([bundle, source]) => {
-    const bytes = gzipSync(await bundled(source)).length;
+    const bytes = gzipSync((await bundled(source)).code).length;
     return { bundle, "gzipped kB": Math.round(bytes / 100) / 10 };
   });
   return Promise.all(sizes);
 }
 
-async function bundled(source: string): Promise<string> {
+/** The files that contribute code to the bundle of core. */
+export async function filesOfCore(): Promise<string[]> {
+  const { modules } = await bundled(CORE);
+  return Object.keys(modules).filter((file) => modules[file]!.renderedLength > 0);
+}
+
+async function bundled(source: string): Promise<Rolldown.OutputChunk> {
   const entry = {
     name: "entry",
     resolveId: (id: string) => (id === ENTRY ? id : undefined),
@@ -37,5 +43,5 @@ async function bundled(source: string): Promise<string> {
     plugins: [entry],
     build: { write: false, rolldownOptions },
   })) as Rolldown.RolldownOutput;
-  return output[0].code;
+  return output[0];
 }

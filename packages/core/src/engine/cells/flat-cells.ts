@@ -1,5 +1,6 @@
 /** Reads cells from Arrow columns without children, and builds such columns from cells. */
-import { Data, DataType, Precision, Type, util } from "apache-arrow";
+import { Data, DataType, Precision, Type } from "apache-arrow";
+import { uint16ToFloat64 } from "apache-arrow/util/math";
 import { isBitSet, isNullAt } from "../../arrow/bitmap.ts";
 import { bitsOf, columnWith, fixedColumn, offsetsOf } from "../../arrow/build-column.ts";
 import { asBytes, newArray } from "../../arrow/build-data.ts";
@@ -70,7 +71,7 @@ export function fixedCells(type: DataType): CellType {
       probe[0] = element(cell as number);
       return (isWide ? integerKey(probe[0] as bigint) : probe[0]) === cell;
     },
-    toKey: DataType.isFloat(type) ? (cell) => util.uint16ToFloat64(cell as number) : undefined,
+    toKey: DataType.isFloat(type) ? (cell) => uint16ToFloat64(cell as number) : undefined,
   };
 }
 
