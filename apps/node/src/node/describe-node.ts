@@ -46,17 +46,18 @@ export interface StatusSources {
   readonly warnings?: readonly string[];
 }
 
+/** The status's `ready`, without the measurements of memory and disk, which take most of its time. */
+export function isReady(sources: StatusSources): boolean {
+  return sources.problems.length === 0 && problemsOf(describeShards(sources), sources).length === 0;
+}
+
 export function describeNode(sources: StatusSources): NodeStatus {
   const { address, config, links, member, startedAt, telemetry } = sources;
   const now = Date.now();
   const state = member?.directory.state;
-  const numbers = state === undefined ? [] : shardsOf(state);
   const growth = member?.growth;
   const usages = usagesIn(growth);
-  const shards = numbers.map((shard) => ({
-    ...describeShard(shard, sources),
-    usage: usages.get(shard) ?? null,
-  }));
+  const shards = describeShards(sources).map((each) => ({ ...each, usage: usages.get(each.shard) ?? null }));
   const problems = [...sources.problems, ...problemsOf(shards, sources)];
   const fullBecause = member?.node.fullNodes.measure() ?? null;
   return {
@@ -115,6 +116,11 @@ function describeClock(shards: readonly ShardStatusReport[], now: number): Clock
     timestamp: highest ?? 0,
     aheadMs: highest === undefined ? null : highest / UNITS_PER_MILLISECOND - now,
   };
+}
+
+function describeShards(sources: StatusSources): ShardStatusReport[] {
+  const state = sources.member?.directory.state;
+  return state === undefined ? [] : shardsOf(state).map((shard) => describeShard(shard, sources));
 }
 
 function describeShard(shard: number, sources: StatusSources): ShardStatusReport {

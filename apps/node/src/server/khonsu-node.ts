@@ -46,7 +46,7 @@ import { MEMORY_PERCENT_DEFAULT, type NodeConfig } from "../node/config/schema.t
 import { seedsOf } from "../node/config/seeds.ts";
 import { hostGroups } from "../node/consensus/host-groups.ts";
 import type { HostedGroups } from "../node/consensus/hosted-groups.ts";
-import { describeNode } from "../node/describe-node.ts";
+import { describeNode, isReady, type StatusSources } from "../node/describe-node.ts";
 import { ADMIN_PATH, adminRoute } from "../node/http/admin-route.ts";
 import { APP_PATH, DATA_PATHS, type HttpRoute, httpRoutes, REPORT_PATHS } from "../node/http/http-routes.ts";
 import { introductionTo } from "../node/introduction.ts";
@@ -248,7 +248,11 @@ export class KhonsuNode implements RunningNode {
   }
 
   status(): NodeStatus {
-    return describeNode({
+    return describeNode(this.#statusSources());
+  }
+
+  #statusSources(): StatusSources {
+    return {
       config: this.#config,
       address: this.address,
       startedAt: this.#startedAt,
@@ -273,11 +277,13 @@ export class KhonsuNode implements RunningNode {
           ? []
           : [`this node is not a member: ${this.#joinFailure.message}`]),
       ],
-    });
+    };
   }
 
+  readonly #isReady = (): boolean => isReady(this.#statusSources());
+
   ready(): Promise<void> {
-    return this.#until(() => this.status().ready);
+    return this.#until(this.#isReady);
   }
 
   /**
@@ -559,14 +565,13 @@ export class KhonsuNode implements RunningNode {
   async #listen(tls: TlsIdentity | undefined, peers: PeerNetwork, member: ClusterMember): Promise<void> {
     const { limits, listen } = this.#config;
     const { log, metrics } = this.#telemetry;
-    const isServing = (): boolean => this.status().ready;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
     if (authenticator !== undefined) this.#reloaded.set("tokens", authenticator);
     const clients = clientAccess(
       this.#config,
       member,
       this.#telemetry,
-      isServing,
+      this.#isReady,
       authenticator,
       this.#resources,
     );
