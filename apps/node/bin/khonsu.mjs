@@ -5,6 +5,7 @@
  * JavaScript because TypeScript would load its compiler before the compile cache is in use.
  */
 import { existsSync } from "node:fs";
+import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -37,8 +38,17 @@ async function runCheckout() {
  * not write to the package's own. Without such a directory Node runs without a cache.
  */
 function keepCompiled() {
-  const { NODE_COMPILE_CACHE, XDG_CACHE_HOME = "", LOCALAPPDATA, HOME = "" } = process.env;
-  const caches = [XDG_CACHE_HOME, LOCALAPPDATA || "", HOME && join(HOME, ".cache")].find(isAbsolute);
+  const { NODE_COMPILE_CACHE, XDG_CACHE_HOME = "", LOCALAPPDATA } = process.env;
+  const caches = [XDG_CACHE_HOME, LOCALAPPDATA || "", join(home(), ".cache")].find(isAbsolute);
   if (NODE_COMPILE_CACHE || caches === undefined) return;
   process.getBuiltinModule("node:module").enableCompileCache(join(caches, "khonsu"));
+}
+
+/** Supervisors often set no `HOME`, and the user's account then names the directory. */
+function home() {
+  try {
+    return homedir();
+  } catch (_withoutAccount) {
+    return "";
+  }
 }

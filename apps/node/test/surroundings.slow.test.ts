@@ -1,13 +1,15 @@
 /** The command on machines unlike ours: files from Windows, and folders that are missing or closed. */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { symlinkSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import { loadConfig } from "../src/node/config/load.ts";
+import { startNode } from "../src/server/start-node.ts";
 import { TemporaryDirectory } from "../src/temporary-directory.ts";
 import { khonsuEnvironment, runKhonsu, runKhonsuWith, testPath } from "./run-khonsu.ts";
 
@@ -45,6 +47,35 @@ test("a node with its own folder runs without a usable home folder, and stops gr
   expect(stderr).toMatch(/^khonsu: Commands need --address to find this node.*KHONSU_HOME/m);
   expect(status).toBe(0);
 }, 90_000);
+
+test.skipIf(process.platform === "win32")(
+  "without HOME, compiled code is cached in the account's home",
+  () => {
+    const printing = `process.getBuiltinModule("module").enableCompileCache = (folder) => {
+    process.getBuiltinModule("fs").writeSync(1, folder);
+    process.exit();
+  };`;
+    const args = [
+      `--import=data:text/javascript,${encodeURIComponent(printing)}`,
+      testPath("../bin/khonsu.mjs"),
+    ];
+    const folder = execFileSync(process.execPath, [...args, "--version"], { env: {}, encoding: "utf8" });
+    expect(folder).toBe(join(userInfo().homedir, ".cache/khonsu"));
+  },
+);
+
+test("waiting until a node is ready does not measure the machine", async () => {
+  const bootstrap = [{ node: 1, address: `127.0.0.1:${(await freePorts(1))[0]}` }];
+  const config = { node: 1, cluster: "ready", data: pathOf("ready"), bootstrap };
+  await using node = await startNode({ ...config, log: { level: "error" } });
+  await node.ready();
+  using rss = vi.spyOn(process.memoryUsage, "rss");
+  const ready = node.ready();
+  expect(rss).not.toHaveBeenCalled();
+  expect(node.status().ready).toBe(true);
+  expect(rss).toHaveBeenCalled();
+  await ready;
+});
 
 test("a configuration and a script may be UTF-16, as Windows PowerShell writes them", async () => {
   const write = (name: string, content: string) => {
