@@ -119,15 +119,23 @@ function remainderOf(value: bigint, depth: number): bigint {
 export class Sorter {
   readonly rowIds: Int32Array;
   readonly keys: Float64Array;
+  readonly spare: Float64Array;
   readonly #leftRowIds: Int32Array;
   readonly #leftKeys: Float64Array;
 
-  constructor(rowIds: Int32Array) {
+  /**
+   * The arrays share a buffer. `malloc` returns a large one to the system, but keeps several smaller ones.
+   *
+   * @param spareLength of `spare`, which is for the caller's own use
+   */
+  constructor(rowIds: Int32Array, spareLength = 0) {
     const { length } = rowIds;
+    const buffer = new ArrayBuffer(20 * length + 8 * spareLength);
     this.rowIds = rowIds;
-    this.keys = new Float64Array(length);
-    this.#leftRowIds = new Int32Array(length);
-    this.#leftKeys = new Float64Array(length);
+    this.keys = new Float64Array(buffer, 0, length);
+    this.#leftKeys = new Float64Array(buffer, 8 * length, length);
+    this.spare = new Float64Array(buffer, 16 * length, spareLength);
+    this.#leftRowIds = new Int32Array(buffer, 16 * length + 8 * spareLength, length);
   }
 
   *sort(from: number, to: number): Generator<void, void, void> {

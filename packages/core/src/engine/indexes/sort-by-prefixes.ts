@@ -14,12 +14,11 @@ export function* sortedByPrefixes(
 ): Generator<void, { order: Int32Array; prefixes: Float64Array }, void> {
   const { length } = rowIds;
   // The sorter moves positions in `rowIds`.
-  const sorter = new Sorter(new Int32Array(length));
+  const sorter = new Sorter(new Int32Array(length), 3 * length);
   const { keys, rowIds: positions } = sorter;
-  const seconds = new Float64Array(length);
+  const [seconds, prefixes] = [sorter.spare.subarray(0, length), sorter.spare.subarray(length)];
   yield* inSlices(length, (from, to) => readPrefixes(rows, rowIds, from, to, sorter, seconds));
   yield* sorter.sort(0, length);
-  const prefixes = new Float64Array(2 * length);
   yield* inSlices(length, (from, to) => {
     for (let i = from; i < to; i++) {
       prefixes[2 * i] = keys[i]!;
