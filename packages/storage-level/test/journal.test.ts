@@ -138,6 +138,41 @@ test("a store that lost one or both journal files is rejected, and so is a journ
   await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
 });
 
+test("a close empties a long journal, whose store is still missed if it is lost", async () => {
+  const storage = await LevelStorage.open(location);
+  const commits = Array.from({ length: 40 }, (_, i) => commit(i + 1, put(`key ${i}`, numbered(i, 5000))));
+  for (const one of commits) await storage.write([one]);
+  expect((await readJournal(location))!.records.length).toBeGreaterThan(commits.length);
+  await storage.close();
+  expect((await readJournal(location))!.records).toEqual([]);
+  await loseLogs(location);
+  const reopened = await LevelStorage.open(location);
+  assertContents(await loadAll(reopened), commits);
+  await reopened.close();
+  for (const file of await readdir(location)) if (!file.startsWith("JOURNAL")) await rm(join(location, file));
+  await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
+});
+
+test.each(["a batch is being written", "LevelDB fails"])(
+  "a close keeps a long journal if %s",
+  async (trouble) => {
+    await mkdir(location);
+    let isBroken = false;
+    const flush = async () => {
+      if (isBroken) throw new Error("broken");
+    };
+    const database = await JournaledDatabase.create(location, { database: memoryDatabase(), flush });
+    const write = (byte: number) =>
+      database.batch([{ type: "put", key: Buffer.of(byte), value: Buffer.alloc(2 ** 19) }]);
+    for (const byte of [1, 2, 3]) await write(byte);
+    const last = write(4);
+    isBroken = trouble === "LevelDB fails";
+    if (isBroken) await last;
+    await Promise.allSettled([last, database.close()]);
+    expect((await readJournal(location))!.records.length).toBeGreaterThanOrEqual(3);
+  },
+);
+
 test("records count although they follow a crash between a switch of files and its first record", async () => {
   await mkdir(location);
   const limits = { fileBytesMax: 100 } as JournalLimits;

@@ -16,6 +16,9 @@ const REPLAYED_OPERATIONS = 1024;
 /** Passing this many operations to LevelDB blocks the event loop for about a millisecond. */
 const GATHERED_OPERATIONS_MAX = 512;
 
+/** Replaying fewer bytes takes no longer than the syncs that empty the journal. */
+const EMPTIED_BYTES_MIN = 2 ** 20;
+
 type IteratorOptions = Parameters<LevelDatabase["iterator"]>[0];
 
 const UNSYNCED = { sync: false };
@@ -42,6 +45,9 @@ export class JournaledDatabase implements LevelDatabase {
   #unapplied = 0;
   #isApplicationDue = false;
   #hasFailed = false;
+  /** The batches that are being written, or have failed. The journal may have one that LevelDB never gets. */
+  #unfinished = 0;
+  #journaledBytes = 0;
 
   private constructor(below: Below, journal: Journal, limits: JournalLimits) {
     this.#below = below;
@@ -85,10 +91,16 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   async batch(operations: BatchOperation[], options?: BatchOptions): Promise<void> {
+    this.#unfinished++;
     const version = options?.journalVersion ?? 1;
     if (version > this.#journal.version) await this.#journal.advanceTo(version, this.#settle);
     const bytes = bytesOf(operations);
-    if (bytes > this.#limits.batchBytesMax) return this.writeDirectly(operations);
+    if (bytes > this.#limits.batchBytesMax) {
+      await this.writeDirectly(operations);
+      this.#unfinished--;
+      return;
+    }
+    this.#journaledBytes += bytes;
     const written = this.#journal.append(operations, bytes, this.#settle);
     if (this.#isApplicationDue) void this.#apply();
     await written;
@@ -98,6 +110,7 @@ export class JournaledDatabase implements LevelDatabase {
     // LevelDB stays at most two of its batches behind, which bounds the memory.
     if (isDue || this.#hasFailed) await this.#applied;
     this.#gather(operations, bytes);
+    this.#unfinished--;
     if (!isDue || this.#isApplicationDue) return;
     this.#isApplicationDue = true;
     // LevelDB gets the batch later in this turn of the event loop, so that the caller's write resolves first
@@ -119,8 +132,13 @@ export class JournaledDatabase implements LevelDatabase {
       : this.#iteratorOnceApplied(options);
   }
 
-  /** Closes both. A LevelDB error does not matter here, because the journal has the batch. */
+  /**
+   * Closes both. It empties a long journal first, which takes a fraction of the time of its replay. An error in
+   * that does not matter, because the journal then keeps its records.
+   */
   async close(): Promise<void> {
+    if (this.#unfinished === 0 && this.#journaledBytes >= EMPTIED_BYTES_MIN)
+      await this.#journal.clear(this.#settle).catch(() => {});
     await this.#apply().catch(() => {});
     await this.#journal.close();
     await this.#below.database.close();

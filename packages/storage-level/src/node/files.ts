@@ -19,13 +19,11 @@ export interface Files {
 /** The manifest that a database is created with; the first open writes the next one. */
 const FIRST_MANIFEST = "MANIFEST-000001";
 
-/**
- * Checks the directory at `location`, which need not exist.
- *
- * @param isCovered whether a journal has everything that the logs may have lost. If so, the logs are not
- * checked.
- */
-export async function checkFiles(location: string, isCovered = false): Promise<Files> {
+/** A covering journal has everything that the logs may have lost, so these are not checked. */
+export type JournalState = "unused" | "emptied" | "covering";
+
+/** Checks the directory at `location`, which need not exist. */
+export async function checkFiles(location: string, journal: JournalState = "unused"): Promise<Files> {
   const files: string[] = await readdir(location).catch((error: unknown) => {
     if (levelCodeOf(error) === "ENOENT") return [];
     throw error;
@@ -34,14 +32,14 @@ export async function checkFiles(location: string, isCovered = false): Promise<F
   const tables = files.filter((file) => /^\d+\.(ldb|sst)$/.test(file));
   if (!files.includes("CURRENT")) {
     const manifests = files.filter((file) => /^MANIFEST-\d+$/.test(file) && file !== FIRST_MANIFEST);
-    const remains = [...logs, ...tables, ...manifests, ...(isCovered ? ["a journal"] : [])];
+    const remains = [...logs, ...tables, ...manifests, ...(journal === "unused" ? [] : ["a journal"])];
     if (remains.length === 0) return { pristine: true };
     throw corrupt(
       `${location} has ${remains.join(", ")} but not the file CURRENT that identifies the valid ones`,
     );
   }
   const current = (await readFile(join(location, "CURRENT"), "utf8")).trim();
-  if (isCovered) return { pristine: false };
+  if (journal === "covering") return { pristine: false };
   if (logs.length === 0 && current !== FIRST_MANIFEST) throw corrupt(`${location} has lost its log`);
   for (const log of logs) await checkLog(join(location, log));
   return { pristine: tables.length === 0 };

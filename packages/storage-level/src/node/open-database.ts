@@ -11,9 +11,9 @@ import { formatIn, isSame, needsJournal, readableFormats } from "../format.ts";
 import { makeDirectory } from "../journal/durable-file.ts";
 import type { JournalLimits } from "../journal/journal.ts";
 import { JournaledDatabase } from "../journal/journaled-database.ts";
-import { readJournal } from "../journal/read-journal.ts";
+import { type JournalContents, readJournal } from "../journal/read-journal.ts";
 import { FORMAT_KEY } from "../key-codec.ts";
-import { checkFiles } from "./files.ts";
+import { checkFiles, type JournalState } from "./files.ts";
 import { flush, type OpenLevel, plain } from "./leveldb.ts";
 
 export interface DatabaseOptions {
@@ -27,14 +27,11 @@ export interface DatabaseOptions {
 export async function openDatabase(location: string, options: DatabaseOptions = {}): Promise<LevelDatabase> {
   // The journal may cover losses in LevelDB's logs. It is read again once the database is locked, because
   // another process may be writing it now.
-  const isCovered = await readJournal(location).then(
-    (journal) => journal !== undefined && journal.records.length > 0,
-    (error) => {
-      if (isKhonsuError(error, "KHONSU_STORAGE_FORMAT")) throw error;
-      return true;
-    },
-  );
-  const { pristine } = await checkFiles(location, isCovered).catch(failToOpen(location));
+  const journal = await readJournal(location).then(stateOf, (error): JournalState => {
+    if (isKhonsuError(error, "KHONSU_STORAGE_FORMAT")) throw error;
+    return "covering";
+  });
+  const { pristine } = await checkFiles(location, journal).catch(failToOpen(location));
   const level = await openLevel(location);
   try {
     return await withJournal(location, level, plain(level, pristine), options);
@@ -42,6 +39,11 @@ export async function openDatabase(location: string, options: DatabaseOptions = 
     await level.close();
     throw readFailure(error);
   }
+}
+
+function stateOf(journal: JournalContents | undefined): JournalState {
+  if (journal === undefined || journal.next === 1) return "unused";
+  return journal.records.length > 0 ? "covering" : "emptied";
 }
 
 /**
