@@ -1,70 +1,52 @@
-/** Reads the values of all keys. */
+/** Makes the values of all keys from their records. */
 import { type CommitTimestamp, isKhonsuError, type StoredEntry } from "@khonsu/core";
 import type { StoreContents } from "./contents.ts";
-import type { LevelDatabase } from "./database.ts";
 import { readFailure } from "./failures.ts";
-import { parseNumberedKey, TAG } from "./key-codec.ts";
-import { KeySchemas } from "./lost-types.ts";
+import type { KeySchemas } from "./lost-types.ts";
 import type { SalvageOptions } from "./options.ts";
+import type { ReadRecords } from "./read-records.ts";
 import { decodeSegment } from "./segments/segment-reader.ts";
 import { loadTable, type Segments } from "./tables/load-table.ts";
 
 const NO_SEGMENTS: Segments = { chunks: [], timestamp: 0 };
 
-/** Reads every key with its rows. */
-export async function* loadEntries(
-  database: LevelDatabase,
+/** Every key with its rows. It empties `read` as it goes, so that each record is freed after its use. */
+export function* loadEntries(
+  read: ReadRecords,
   contents: StoreContents,
-  { columnTypes, onUnreadable }: SalvageOptions,
+  { onUnreadable }: SalvageOptions,
   onBytes: (bytes: number) => void,
-): AsyncGenerator<StoredEntry> {
-  const { tables } = contents;
-  const schemasOf = (key: string) => new KeySchemas(contents.schemas, key, columnTypes?.get(key));
-  const skip = (key: string, error: unknown): undefined => {
-    if (onUnreadable === undefined || !isKhonsuError(error, "KHONSU_STORAGE_CORRUPT")) throw error;
-    onUnreadable(key, error);
-  };
-  const tableAt = (key: string, segments: Segments) =>
-    loadTable({ database, contents, schemas: schemasOf(key), key, onBytes }, segments).catch((error) =>
-      skip(key, error),
-    );
-  let records: (readonly [recordKey: Uint8Array, value: Uint8Array])[] = [];
-  try {
-    const range = { gte: Uint8Array.of(TAG.segment), lt: Uint8Array.of(TAG.segment + 1) };
-    for await (const record of database.iterator(range)) {
-      onBytes(record[1].byteLength);
-      const { key, number } = parseNumberedKey(record[0])!;
-      records.push(record);
-      if (number + 1 < contents.segments(key).length) continue;
-      let segments: Segments;
-      try {
-        segments = decodeSegments(key, records, schemasOf(key));
-      } catch (error) {
-        skip(key, error);
-        continue;
-      } finally {
-        records = [];
-      }
-      const entry = tables.has(key)
-        ? await tableAt(key, segments)
-        : { key, timestamp: segments.timestamp as CommitTimestamp, chunks: segments.chunks };
-      if (entry !== undefined) yield entry;
+): Generator<StoredEntry, void> {
+  const take = (key: string): StoredEntry | undefined => {
+    const [values, records] = [read.segments.get(key) ?? [], read.tables.get(key)];
+    read.segments.delete(key);
+    read.tables.delete(key);
+    onBytes(values.reduce((sum, value) => sum + value.byteLength, records?.bytes ?? 0));
+    try {
+      const schemas = read.schemasOf(key);
+      const segments = values.length === 0 ? NO_SEGMENTS : decodeSegments(key, values, schemas);
+      if (records !== undefined) return loadTable({ contents, records, schemas, key }, segments);
+      return { key, timestamp: segments.timestamp as CommitTimestamp, chunks: segments.chunks };
+    } catch (error) {
+      if (onUnreadable === undefined || !isKhonsuError(error, "KHONSU_STORAGE_CORRUPT")) throw error;
+      onUnreadable(key, error);
+      return undefined;
     }
-    for (const key of tables.keys()) {
-      const entry = contents.segments(key).length > 0 ? undefined : await tableAt(key, NO_SEGMENTS);
-      if (entry !== undefined) yield entry;
+  };
+  try {
+    for (const keys of [read.segments.keys(), read.tables.keys()]) {
+      for (const key of keys) {
+        const entry = take(key);
+        if (entry !== undefined) yield entry;
+      }
     }
   } catch (error) {
     throw readFailure(error);
   }
 }
 
-function decodeSegments(
-  key: string,
-  records: readonly (readonly [recordKey: Uint8Array, value: Uint8Array])[],
-  schemas: KeySchemas,
-): Segments {
-  const segments = records.map(([recordKey, value], i) => decodeSegment(key, i, recordKey, value, schemas));
+function decodeSegments(key: string, values: readonly Uint8Array[], schemas: KeySchemas): Segments {
+  const segments = values.map((value, i) => decodeSegment(key, i, value, schemas));
   const chunks = segments.flatMap(({ batches }) => batches);
   for (const chunk of chunks) schemas.checkWidths(chunk);
   return { chunks, timestamp: segments.at(-1)!.header.timestamp };

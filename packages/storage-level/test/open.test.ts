@@ -33,6 +33,28 @@ test("a database that is open in this process is locked, and free again once clo
   await (await LevelStorage.open({ location })).close();
 });
 
+test("opening and loading read the records once, and a later load or one after a write reads them again", async () => {
+  const database = memoryDatabase();
+  const commits = [commit(1, put("a", numbered(1))), commit(2, put("b", numbered(2)))];
+  await (await LevelStorage.over(database)).write(commits.slice(0, 1));
+  let scans = 0;
+  const counted: LevelDatabase = {
+    ...database,
+    iterator: (options) => {
+      scans++;
+      return database.iterator(options);
+    },
+  };
+  const storage = await LevelStorage.over(counted);
+  for (const expected of [1, 2]) {
+    assertContents(await loadAll(storage), commits.slice(0, 1));
+    expect(scans).toBe(expected);
+  }
+  const writing = await LevelStorage.over(counted);
+  await writing.write(commits.slice(1));
+  assertContents(await loadAll(writing), commits);
+});
+
 test("a directory that cannot be read is not taken for a damaged database", async () => {
   const loop = join(location, "loop");
   await symlink(loop, loop);

@@ -53,6 +53,58 @@ export function restoreRows(model: RecordBatch, stored: StoredChunks): RowStore 
   return rows;
 }
 
+/**
+ * Joins stored chunks as they are read into those of a `RowStore`, which `restoreRows` then takes without a
+ * copy. A caller who kept all of them until then would have the table in memory twice.
+ */
+export class ChunkJoiner {
+  readonly #chunkPlaces: number;
+  #joined: TableChunk[] = [];
+  /** Consecutive chunks within one chunk of a `RowStore`. */
+  #run: TableChunk[] = [];
+
+  constructor(chunkPlaces: number) {
+    this.#chunkPlaces = chunkPlaces;
+  }
+
+  /** The numbers must ascend. */
+  add(chunk: TableChunk): void {
+    if (this.#run.at(-1)?.number !== chunk.number - 1) this.#join();
+    this.#run.push(chunk);
+    if (((chunk.number + 1) * this.#chunkPlaces) % CHUNK_ROWS === 0) this.#join();
+  }
+
+  /** The first chunk of a run has all of its rows. The others stay without rows, to replace segments. */
+  take(): TableChunk[] {
+    this.#join();
+    const joined = this.#joined;
+    this.#joined = [];
+    return joined;
+  }
+
+  #join(): void {
+    const run = this.#run;
+    this.#run = [];
+    if (run.length < 2) {
+      this.#joined.push(...run);
+      return;
+    }
+    const missing: number[] = [];
+    let end = 0;
+    for (const [i, chunk] of run.entries()) {
+      if (!hasRows(chunk.rows)) continue;
+      const first = i * this.#chunkPlaces;
+      while (end < first) missing.push(end++);
+      for (const offset of chunk.missing) missing.push(first + offset);
+      end = first + chunk.rows.numRows + chunk.missing.length;
+    }
+    const rows = concatWidening(run.map((chunk) => chunk.rows));
+    const none = rows.slice(0, 0);
+    this.#joined.push({ number: run[0]!.number, rows, missing });
+    for (const { number } of run.slice(1)) this.#joined.push({ number, rows: none, missing: [] });
+  }
+}
+
 /** The rows of any table, which the caller may change. */
 export function rowsOfTable(table: RowTable): RowStore {
   if (table instanceof TableView) return table.rows().copy();

@@ -10,6 +10,7 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, quoted } from "../failures.ts";
 import type { KeyChange } from "../group.ts";
 import { segmentKey } from "../key-codec.ts";
+import { unseal } from "../record.ts";
 import { mergeDue } from "./merge-policy.ts";
 import { decodeSegment } from "./segment-reader.ts";
 
@@ -69,8 +70,12 @@ export class SegmentMerger {
     const keys = Array.from({ length: end - keep }, (_, index) => segmentKey(key, keep + index));
     const values = await this.#database.getMany(keys);
     const decoded = values.map((value, index) => {
-      if (value === undefined) throw corrupt(`segment ${keep + index} of key ${quoted(key)} is missing`);
-      return decodeSegment(key, keep + index, keys[index]!, value, this.#contents.schemas);
+      const subject = `segment ${keep + index} of key ${quoted(key)}`;
+      if (value === undefined) throw corrupt(`${subject} is missing`);
+      // The disk may have changed since the check at open.
+      if (unseal(keys[index]!, value) === undefined)
+        throw corrupt(`the checksum of ${subject} does not match`);
+      return decodeSegment(key, keep + index, value, this.#contents.schemas);
     });
     const rows = concatBatches(decoded.flatMap((segment) => segment.batches));
     return { key, keep, rows, timestamp: decoded.at(-1)!.header.timestamp as CommitTimestamp };

@@ -1,7 +1,4 @@
-/**
- * Decodes segment records. It checks the checksum again, because the disk may have changed since the check at
- * open.
- */
+/** Decodes the records that have rows. The caller has verified their checksums. */
 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { assertRowsFit, type TableRow, toRecordBatch } from "@khonsu/core/values";
@@ -13,7 +10,6 @@ import {
   SEGMENT_HEADER_BYTES,
   SEGMENT_KIND,
   type SegmentHeader,
-  unseal,
 } from "../record.ts";
 import type { SchemaMessages } from "../schema-table.ts";
 
@@ -27,12 +23,11 @@ export interface DecodedSegment {
 export function decodeSegment(
   key: string,
   number: number,
-  recordKey: Uint8Array,
   value: Uint8Array,
   schemas: SchemaMessages,
 ): DecodedSegment {
   const subject = `segment ${number} of key ${quoted(key)}`;
-  const header = headerOf(subject, recordKey, value);
+  const header = headerOf(subject, value);
   return decoded(subject, () => {
     return { header, batches: decodeContent(header, value.subarray(SEGMENT_HEADER_BYTES), schemas) };
   });
@@ -40,7 +35,6 @@ export function decodeSegment(
 
 /** A chunk of a table with its rows. */
 export interface DecodedChunk {
-  readonly header: SegmentHeader;
   readonly rows: RecordBatch;
   /** The row ids in the chunk's range that have no row. */
   readonly missing: readonly number[];
@@ -50,38 +44,29 @@ export interface DecodedChunk {
 export function decodeChunk(
   key: string,
   number: number,
-  recordKey: Uint8Array,
+  header: SegmentHeader,
   value: Uint8Array,
   schemas: SchemaMessages,
 ): DecodedChunk {
   const subject = `chunk ${number} of table ${quoted(key)}`;
-  const header = headerOf(subject, recordKey, value);
   return decoded(subject, () => {
     const { missing, rest } = decodeMissing(value.subarray(SEGMENT_HEADER_BYTES));
     const [rows] = decodeContent(header, rest, schemas);
-    return { header, rows: rows!, missing };
+    return { rows: rows!, missing };
   });
 }
 
-/** The record of a row, a chunk or a part of the log, as stored in the database. */
-export interface RowRecord {
-  /** For a row, its id. */
-  readonly number: number;
-  readonly recordKey: Uint8Array;
-  readonly value: Uint8Array;
-}
-
-/** Decodes records of rows of one table, which may be many. */
+/** Decodes records of rows of one table, which may be many. @param records by row id */
 export function decodeRows(
   key: string,
-  records: readonly RowRecord[],
+  records: ReadonlyMap<number, Uint8Array>,
   schemas: SchemaMessages,
 ): { readonly rows: TableRow[]; readonly timestamp: number } {
   const rows: TableRow[] = [];
   let timestamp = 0;
-  for (const { number: rowId, recordKey, value } of records) {
+  for (const [rowId, value] of records) {
     const name = `row ${rowId} of table ${quoted(key)}`;
-    const header = headerOf(name, recordKey, value);
+    const header = headerOf(name, value);
     const decode = () => decodeContent(header, value.subarray(SEGMENT_HEADER_BYTES), schemas)[0];
     timestamp = Math.max(timestamp, header.timestamp);
     rows.push({ place: rowId, row: header.kind === SEGMENT_KIND.none ? undefined : decoded(name, decode) });
@@ -102,9 +87,9 @@ export function readBack(
   assertRowsFit(batches[0]!.schema, written, "its record");
 }
 
-function headerOf(subject: string, recordKey: Uint8Array, value: Uint8Array): SegmentHeader {
-  const header = unseal(recordKey, value) === undefined ? undefined : decodeSegmentHeader(value);
-  if (header === undefined) throw corrupt(`the checksum of ${subject} does not match`);
+function headerOf(subject: string, value: Uint8Array): SegmentHeader {
+  const header = decodeSegmentHeader(value);
+  if (header === undefined) throw corrupt(`${subject} has no valid header`);
   return header;
 }
 
