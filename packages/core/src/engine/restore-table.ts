@@ -58,20 +58,20 @@ export function restoreRows(model: RecordBatch, stored: StoredChunks): RowStore 
  * copy. A caller who kept all of them until then would have the table in memory twice.
  */
 export class ChunkJoiner {
-  readonly #chunkPlaces: number;
+  readonly #idsPerChunk: number;
   #joined: TableChunk[] = [];
   /** Consecutive chunks within one chunk of a `RowStore`. */
   #run: TableChunk[] = [];
 
-  constructor(chunkPlaces: number) {
-    this.#chunkPlaces = chunkPlaces;
+  constructor(idsPerChunk: number) {
+    this.#idsPerChunk = idsPerChunk;
   }
 
   /** The numbers must ascend. */
   add(chunk: TableChunk): void {
     if (this.#run.at(-1)?.number !== chunk.number - 1) this.#join();
     this.#run.push(chunk);
-    if (((chunk.number + 1) * this.#chunkPlaces) % CHUNK_ROWS === 0) this.#join();
+    if (((chunk.number + 1) * this.#idsPerChunk) % CHUNK_ROWS === 0) this.#join();
   }
 
   /** The first chunk of a run has all of its rows. The others stay without rows, to replace segments. */
@@ -93,7 +93,7 @@ export class ChunkJoiner {
     let end = 0;
     for (const [i, chunk] of run.entries()) {
       if (!hasRows(chunk.rows)) continue;
-      const first = i * this.#chunkPlaces;
+      const first = i * this.#idsPerChunk;
       while (end < first) missing.push(end++);
       for (const offset of chunk.missing) missing.push(first + offset);
       end = first + chunk.rows.numRows + chunk.missing.length;
