@@ -8,7 +8,8 @@ import type { KeyValue } from "../src/arrow/key-value.ts";
 import { abbreviate } from "../src/engine/indexes/abbreviated-key.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";
 import { EntryList } from "../src/engine/indexes/entry-list.ts";
-import { HashIndex, hashOf } from "../src/engine/indexes/hash-index.ts";
+import { HashIndex } from "../src/engine/indexes/hash-index.ts";
+import { hashOf } from "../src/row-codec/row-key.ts";
 import type { Bound, IndexRange } from "../src/table/index-range.ts";
 import { comparePrefixes, type SortValue } from "../src/table/sort-value.ts";
 import { finish } from "../src/table/steps.ts";
@@ -28,6 +29,9 @@ const COLUMNS: readonly ((random: Random) => KeyValue)[] = [
   (random) => random.pick([2n ** 53n, -(2n ** 60n), 2n ** 63n]) + BigInt(random.below(900)),
   (random) =>
     "abcdefghijklmnop".slice(0, random.below(16)) + random.pick(["", "\0", "\xff", `${random.below(300)}`]),
+  (random) =>
+    (random.chance(10) ? random.pick(["", "cus", "customer", "customer.", "a", "customs-"]) : "customer-") +
+    `${random.below(3000)}`.repeat(random.below(4)),
   (random) => random.below(2 ** 14) << 18,
   (random) => random.chance(),
 ];
@@ -201,7 +205,9 @@ test("a hash index and its copies find what a map finds", () => {
     const keys: KeyValue[] = [];
     const rows = { hasKey: (rowId: number, key: KeyValue) => [keys[rowId]].includes(key) };
     const check = (index: HashIndex, model: ReadonlyMap<KeyValue, number>) =>
-      expect(keys.filter((key) => index.find(key, rows) !== (model.get(key) ?? -1))).toEqual([]);
+      expect(
+        keys.filter((key) => index.find(hashOf(key, false), key, rows) !== (model.get(key) ?? -1)),
+      ).toEqual([]);
     const model = new Map<KeyValue, number>();
     let index = new HashIndex(random.below(100));
     for (let round = 0; round < 5; round++) {
@@ -212,10 +218,10 @@ test("a hash index and its copies find what a map finds", () => {
           const key = column(random);
           if (model.has(key)) continue;
           model.set(key, keys.push(key) - 1);
-          index.add(key, keys.length - 1);
+          index.add(hashOf(key, false), keys.length - 1);
         } else if (model.size > 0) {
           const [key, rowId] = model.entries().next().value!;
-          index.remove(hashOf(key), rowId);
+          index.remove(hashOf(key, false), rowId);
           model.delete(key);
         }
       }

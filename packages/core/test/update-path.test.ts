@@ -10,8 +10,10 @@ test("the source files that one row update passes through", () => {
   expect(Object.groupBy(files, (file) => (counts[file] === 1 ? "oneFunction" : "several"))).toEqual({
     several: [
       "engine/cell-binding.ts",
+      "engine/cell-converter.ts",
       "engine/indexes/row-index.ts",
       "engine/row-buffer.ts",
+      "engine/rows/column-writers.ts",
       "engine/rows/column.ts",
       "engine/rows/row-store.ts",
       "engine/table.ts",

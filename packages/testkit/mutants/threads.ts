@@ -243,8 +243,8 @@ const mutants: readonly Mutant[] = [
     name: "th-15-third-read-ignored",
     description: "Replay compares a row only with the first two that the committing transaction has read.",
     file: core("engine/table-reads.ts"),
-    search: "return this.moreKeys?.keys.includes(key) === true;",
-    replace: "return false;",
+    search: "i < this.rowCount; i++) if (this.rowIdAt(i) === rowId)",
+    replace: "i < Math.min(2, this.rowCount); i++) if (this.rowIdAt(i) === rowId)",
   },
 ];
 

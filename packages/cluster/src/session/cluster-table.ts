@@ -2,6 +2,7 @@
  * The rows of one table, as returned by `tx.table` in a cluster transaction. It runs the methods of
  * `KeyedTable`, which documents them, in call order.
  */
+
 import {
   type Defaulted,
   type IndexContext,
@@ -29,6 +30,7 @@ import {
   columnsIn,
   emptyTable,
   type IfUnknown,
+  keyValueOf,
   rowTypeOf,
   type SomeRowType,
 } from "@khonsu/core/tables";
@@ -167,7 +169,7 @@ export class ClusterTable<
     // This refuses unknown columns, and keeps the caller's array from changing during the request.
     const chosen = columns && bindingOf(type, type.schema).projection(columns).names;
     const { keyColumn } = type;
-    const wanted = bindingOf(type, type.schema).keyOf(key);
+    const wanted = keyValueOf(bindingOf(type, type.schema).keyOf(key));
     // Later operations do not wait for this read, so that several rows are fetched at once.
     const find = () => rowOfTable(state, name, type, wanted);
     try {
@@ -423,7 +425,7 @@ export class ClusterTable<
     // Under read committed each read is a new request.
     if (type === undefined || state.operations.isIdle || state.isolation === "read-committed") return;
     try {
-      const key = bindingOf(type, type.schema).keyOf(keyIn(given, type));
+      const key = keyValueOf(bindingOf(type, type.schema).keyOf(keyIn(given, type)));
       const layout = state.layoutOf(this.#name, type.partitioning);
       const name = layout
         ? state.layouts.partition(layout, layout.numberOfKey(type.keyColumn, key))

@@ -1,9 +1,10 @@
 /** The insert and the update of one row in an open table, with or without rules. */
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+
 import type { CellBinding } from "../engine/cell-binding.ts";
 import { type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
-import { cellsOf, type Found, keyOf } from "../engine/table-reader.ts";
+import { cellsOf, type Found, rowKeyOf } from "../engine/table-reader.ts";
+import { isSameRowKey, type RowKey } from "../row-codec/row-key.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { TableAccess } from "./table-access.ts";
 
@@ -13,8 +14,8 @@ import type { TableAccess } from "./table-access.ts";
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED` if a unique value is taken
  */
 export function tryInsert(open: TableAccess, row: PendingRow, policy: ConflictPolicy): boolean {
-  if (open.find(row.key!, true) !== undefined) return false;
-  checkUnique(open, row.key!, row.cells!, undefined);
+  if (open.find(row.rowKey!, true) !== undefined) return false;
+  checkUnique(open, row.rowKey!, row.cells!, undefined);
   row.origin = "insert";
   open.write(row, policy);
   return true;
@@ -28,7 +29,7 @@ export function tryInsert(open: TableAccess, row: PendingRow, policy: ConflictPo
  */
 export function changeOf(
   open: TableAccess,
-  key: KeyValue,
+  key: RowKey,
   cells: Cells,
   found: Found,
   policy: ConflictPolicy,
@@ -50,7 +51,7 @@ export function changeOf(
  * @param found the row that an update changes
  * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`
  */
-export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, found: Found | undefined): void {
+export function checkUnique(open: TableAccess, key: RowKey, cells: Cells, found: Found | undefined): void {
   const { table } = open;
   for (let i = 0; i < table.uniqueIndexes.length; i++) {
     const number = table.uniqueIndexes[i]!;
@@ -60,7 +61,7 @@ export function checkUnique(open: TableAccess, key: KeyValue, cells: Cells, foun
     const others = found === undefined || layout.width === 1 ? cells : cellsOf(table, found);
     const lookup = layout.lookupOf(cells, others);
     const holder = lookup && open.select(number, lookup, true)[0];
-    if (holder !== undefined && !isSameKey(keyOf(table, holder), key))
+    if (holder !== undefined && !isSameRowKey(rowKeyOf(table, holder), key))
       throw table.violation(index, cells, others);
   }
 }

@@ -1,8 +1,9 @@
 /** The rows of a key that a `TableStore` has opened. */
-import type { KeyValue } from "../arrow/key-value.ts";
+
 import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { PartitionFilter } from "../table/partition-layout.ts";
@@ -32,9 +33,9 @@ export interface TableAccess {
   /** Records the reads that an error may depend on, and returns the error (RW-21). */
   noteRefusal(error: unknown): unknown;
   /** @param isLookup whether the program does not get the row, so that the baseline stays (RW-11) */
-  find(key: KeyValue, isLookup?: boolean): Found | undefined;
+  find(key: RowKey, isLookup?: boolean): Found | undefined;
   /** True if the row exists, or if only the commit can tell. This is no read. */
-  mayHave(key: KeyValue): boolean;
+  mayHave(key: RowKey): boolean;
   /**
    * @param index the number of the query's index
    * @param within for a partitioned table, the partitions whose rows the caller needs

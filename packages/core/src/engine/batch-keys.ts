@@ -1,9 +1,10 @@
 /** The keys of the rows in a batch. */
 
 import type { RecordBatch } from "apache-arrow";
-import { isSameKey, type KeyReader, type KeyValue } from "../arrow/key-value.ts";
+import type { KeyReader, KeyValue } from "../arrow/key-value.ts";
 import { joinKey } from "../row-codec/composite-key.ts";
 import { plainKeyReader } from "../row-codec/plain-columns.ts";
+import { hashOf, isSameRowKey, type RowKey } from "../row-codec/row-key.ts";
 import { storedRowsOf } from "../row-codec/stored-rows.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import {
@@ -41,16 +42,22 @@ export function keysIn(rows: RecordBatch, keyColumn: string, key: string): (KeyV
   return keys;
 }
 
-/** The position of the first key that has occurred before, or -1. A `Set` takes several times as long. */
-export function firstDuplicate(keys: readonly (KeyValue | null)[]): number {
-  if (keys.length <= 2) return keys.length === 2 && keys[0] !== null && isSameKey(keys[1], keys[0]!) ? 1 : -1;
+/**
+ * The position of the first key that has occurred before, or -1. A `Set` takes several times as long.
+ *
+ * @param keys composite ones must all be texts, or none
+ */
+export function firstDuplicate(keys: readonly (RowKey | null)[]): number {
+  if (keys.length <= 2)
+    return keys.length === 2 && keys[0] !== null && isSameRowKey(keys[1], keys[0]!) ? 1 : -1;
   const seen = new HashIndex(keys.length);
-  const rows = { hasKey: (row: number, key: KeyValue) => isSameKey(keys[row], key) };
+  const rows = { hasKey: (row: number, key: RowKey) => isSameRowKey(keys[row], key) };
   for (let row = 0; row < keys.length; row++) {
     const key = keys[row]!;
     if (key === null) continue;
-    if (seen.find(key, rows) >= 0) return row;
-    seen.add(key, row);
+    const hash = hashOf(key, false);
+    if (seen.find(hash, key, rows) >= 0) return row;
+    seen.add(hash, row);
   }
   return -1;
 }

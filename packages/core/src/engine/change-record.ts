@@ -3,9 +3,11 @@
  * names. The table applies it, and the write-ahead log and the log of the threads hold it as bytes, in the
  * format of docs/internals/spec/change-record.md.
  */
+
 import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import type { Cell, Cells } from "./cells/cell.ts";
 import type { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
@@ -18,6 +20,8 @@ export interface RowChange {
   readonly cells: Cells | undefined;
   /** Undefined if it has to be read from the row. Null for a row without a key. */
   readonly key: KeyValue | null | undefined;
+  /** The same key, if reading `key` would have to make its text. */
+  readonly rowKey?: RowKey | null;
 }
 
 /** New values of ordered dictionaries (AV-24). */
@@ -53,13 +57,13 @@ export function encodeChanges(writer: ByteWriter, changes: readonly RowChange[],
   writer.byte(FORMAT);
   writer.varint(changes.length);
   for (let i = 0; i < changes.length; i++) {
-    const { rowId, cells, key } = changes[i]!;
+    const { rowId, cells } = changes[i]!;
     if (rowId >= 0) {
       writer.byte(cells === undefined ? Kind.delete : Kind.update);
       writer.varint(rowId);
     } else if (cells === undefined) {
       writer.byte(Kind.deleteAbsent);
-      writer.cell(key!);
+      writer.cell(changes[i]!.key!);
     } else {
       writer.byte(Kind.insert);
     }

@@ -78,8 +78,12 @@ function lists(item: DataType, direct: Direct, size: number | undefined): Direct
     },
     toValue: (cell) => {
       if (cell instanceof Uint8Array) return Numbers && numbersIn(cell, Numbers);
-      const values = (cell as readonly Cell[]).map((each) => (each === null ? null : direct.toValue(each)));
-      return values.includes(undefined) ? undefined : values;
+      const values: unknown[] = (cell as readonly Cell[]).slice();
+      for (let i = 0; i < values.length; i++) {
+        if (values[i] !== null) values[i] = direct.toValue(values[i] as Cell);
+        if (values[i] === undefined) return undefined;
+      }
+      return values;
     },
   };
 }

@@ -2,8 +2,10 @@
  * Finds a transaction's own changes in a range of an index. Each change has two entries: that of the
  * committed row which it hides, and its own. They are compared one by one if they are few, or else sorted.
  */
+
 import type { KeyValue } from "../arrow/key-value.ts";
 import { LargeMap } from "../isolation/large-map.ts";
+import { keyValueOf } from "../row-codec/row-key.ts";
 import { type IndexRange, isInRange } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
@@ -63,7 +65,7 @@ export class OwnEntries implements BufferIndex {
     const entries = OwnEntries.#of(reader, index);
     const isMany = reader.buffer!.rows.length >= HASHED_ROWS_MIN;
     const key = isMany ? reader.table.indexes[index]!.exactKeyOf(range) : null;
-    if (key !== null && !entries.#mayHave(reader, key)) return found;
+    if (key !== null && !entries.#mayHave(reader, keyValueOf(key))) return found;
     const sorted = entries.#update(reader);
     if (sorted !== undefined)
       sorted.after.scan(range, isReverse, (row) => found.push(completeRow(reader, row)) < limit);
@@ -112,7 +114,7 @@ export class OwnEntries implements BufferIndex {
   #followCommits({ table, snapshot, buffer }: TableReader): void {
     if (snapshot <= this.#snapshot) return;
     const isSummarized = table.log.summaryAfter(this.#snapshot) !== undefined;
-    for (const { key } of isSummarized ? buffer!.rows : table.log.recordsAfter(this.#snapshot)) {
+    for (const { rowKey: key } of isSummarized ? buffer!.rows : table.log.recordsAfter(this.#snapshot)) {
       const own = key === null ? undefined : buffer!.find(key);
       if (own !== undefined) this.invalidate(own.position);
     }
@@ -193,7 +195,7 @@ export class OwnEntries implements BufferIndex {
 
 /** The row that a change hides. Most changes have found it already. */
 function committedRow({ table, snapshot, buffer }: TableReader, row: PendingRow): Found | undefined {
-  const { key, seenRowId } = row;
+  const { rowKey: key, seenRowId } = row;
   const isKnown = seenRowId >= 0 && table === buffer!.table && table.timestamp <= snapshot;
   if (isKnown && table.rows.has(seenRowId)) return seenRowId;
   return key === null ? undefined : table.rowAt(key, snapshot);

@@ -3,14 +3,14 @@
  * its snapshot. The undo log gives the old versions of the others, and its buffer its own changes (TB-9).
  */
 
-import type { KeyValue } from "../arrow/key-value.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import { comparePrefixes } from "../table/sort-value.ts";
 import type { CellRow } from "./cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import type { RowBuffer } from "./row-buffer.ts";
-import { entryOf, type Found, keyOf, type TableReader } from "./table-reader.ts";
+import { entryOf, type Found, rowKeyOf, type TableReader } from "./table-reader.ts";
 import type { UndoRecord } from "./undo/undo-record.ts";
 
 /**
@@ -23,7 +23,7 @@ export function selectRows(
   reader: TableReader,
   index: number,
   query: IndexQuery,
-  key: KeyValue | null,
+  key: RowKey | null,
 ): Found[] {
   const { table, snapshot, buffer } = reader;
   if (query.limit === 0) return [];
@@ -64,7 +64,7 @@ function scanIndex(
       return found.push(rowId) < limit;
     }
     // Rows without a key have equal entries, so they cannot bound a run.
-    if (reader.table.primary.keyAt(rowId) === null) {
+    if (reader.table.primary.rowKeyAt(rowId) === null) {
       hidden = 0;
       return true;
     }
@@ -88,7 +88,7 @@ function scanIndex(
 
 function isVisible({ table, snapshot }: TableReader, buffer: RowBuffer | undefined, rowId: number): boolean {
   if (buffer === undefined && !table.log.mayHaveChanged(rowId, snapshot)) return true;
-  const key = table.primary.keyAt(rowId);
+  const key = table.primary.rowKeyAt(rowId);
   // A row without a key never changes.
   if (key === null) return rowId < (table.log.stampAfter(snapshot)?.nextRowIdBefore ?? table.rows.nextRowId);
   return table.log.newestAfter(key, snapshot) === undefined && buffer?.find(key) === undefined;
@@ -101,8 +101,8 @@ function withChangedRows(reader: TableReader, index: number, query: IndexQuery, 
     unchanged.length < limit ? query : rangeRead(query, entryOf(table, index, unchanged[limit - 1]!));
   const others: CellRow[] = [];
   const visit = (record: UndoRecord, isInOrder = true): boolean => {
-    if (record.isFirstAfter(snapshot) && buffer?.find(record.key!) === undefined)
-      others.push(table.rowAt(record.key!, snapshot) as CellRow);
+    if (record.isFirstAfter(snapshot) && buffer?.find(record.rowKey!) === undefined)
+      others.push(table.rowAt(record.rowKey!, snapshot) as CellRow);
     return !isInOrder || others.length < limit;
   };
   const changed = table.log.changedEntries(index, snapshot);
@@ -122,7 +122,7 @@ export function withOwnRows(
   committed: readonly CellRow[],
 ): CellRow[] {
   const { table, buffer } = reader;
-  const unchanged = committed.filter((cells) => buffer!.find(keyOf(table, cells)!) === undefined);
+  const unchanged = committed.filter((cells) => buffer!.find(rowKeyOf(table, cells)!) === undefined);
   return merged(reader as TableReader, index, query, query, unchanged.slice(0, query.limit), []) as CellRow[];
 }
 

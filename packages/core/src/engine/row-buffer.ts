@@ -2,25 +2,27 @@
  * The changes of one transaction to the rows of one table. They wait in a `RowBuffer`, which the commit turns
  * into a `TableWrite`. Only then does the table change.
  */
+
 import type { Field, RecordBatch, Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+import type { KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { columnMismatch, doRowsFit, fieldsNotIn } from "../arrow/schema.ts";
 import { batchForIpc } from "../ipc/ipc-input.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
-import { LargeMap } from "../isolation/large-map.ts";
 import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
+import { isSameRowKey, keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { conformColumn } from "../table/conform.ts";
 import { measureSize } from "./capacity.ts";
 import { type Cells, withMissingCells } from "./cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-record.ts";
+import { HashIndex, type KeyedRows } from "./indexes/hash-index.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { PREFETCHED_ROWS_MAX, ROW_IDS_MAX, type RowStore } from "./rows/row-store.ts";
 import { newRowOf, sqlDefaultOf, sqlDefaultPositions } from "./sql-defaults.ts";
@@ -55,7 +57,7 @@ export interface Baselines {
 }
 
 export class PendingRow implements RowChange {
-  declare readonly key: KeyValue | null;
+  declare readonly rowKey: RowKey | null;
   /** Undefined for a deletion. An existing row keeps the missing cells, and a new one gets defaults. */
   declare cells: Cells | undefined;
   /** The id under which the transaction has found the row in the table of its buffer, or -1. */
@@ -83,8 +85,8 @@ export class PendingRow implements RowChange {
    */
   declare nullFields?: readonly Field[] | undefined;
 
-  constructor(key: KeyValue | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
-    this.key = key;
+  constructor(key: RowKey | null, cells: Cells | undefined, seenRowId: number, onConflict: RowResolution) {
+    this.rowKey = key;
     this.cells = cells;
     this.seenRowId = seenRowId;
     this.onConflict = onConflict;
@@ -99,13 +101,18 @@ export class PendingRow implements RowChange {
     this.sequence = 0;
   }
 
+  /** `rowKey` as a primitive. */
+  get key(): KeyValue | null {
+    return keyValueOf(this.rowKey);
+  }
+
   /** Defined while reading `cells` would copy wide values out of a batch. */
   get inBatch(): BatchRow | undefined {
     return undefined;
   }
 
   copyWith(changes: Partial<Pick<PendingRow, "cells" | "seenRowId" | "isNew">>): PendingRow {
-    return Object.assign(new PendingRow(this.key, this.cells, -1, "fail"), this, changes);
+    return Object.assign(new PendingRow(this.rowKey, this.cells, -1, "fail"), this, changes);
   }
 }
 
@@ -115,10 +122,12 @@ export interface BufferIndex {
 }
 
 /** Up to this many rows are searched one by one. */
-const SEARCHED_MAX = 8;
+const SEARCHED_MAX = 16;
+/** A hash table has room for at least this many, since allocating one costs as much as dozens of lookups. */
+const HASHED_MIN = 128;
 
 /** One net change for each key, in the order of their first writes. */
-export class RowBuffer {
+export class RowBuffer implements KeyedRows {
   /** The table that the transaction saw. The cells have the positions of its columns. */
   declare readonly table: Table;
   /** `RowStore.deletions` of the table when the buffer was made. */
@@ -149,7 +158,10 @@ export class RowBuffer {
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */
   declare private laterWrites: PendingRow[] | undefined;
-  declare private byKey: LargeMap<KeyValue, PendingRow> | undefined;
+  /** Has at least the `filterBitsOf` each row, which saves most searches for an absent one. */
+  declare private filter: number;
+  /** The positions of the rows. */
+  declare private byKey: HashIndex | undefined;
 
   /** @param first a row that no savepoint will take back without the whole buffer */
   constructor(table: Table, keyColumn: string, first?: PendingRow) {
@@ -169,6 +181,7 @@ export class RowBuffer {
     this.rowTypes = NONE;
     this.entries = undefined;
     this.laterWrites = undefined;
+    this.filter = first === undefined ? 0 : filterBitsOf(first.rowKey);
     this.byKey = undefined;
     if (first !== undefined && first.origin === "insert") this.countInsert(first);
   }
@@ -190,27 +203,42 @@ export class RowBuffer {
     );
   }
 
-  find(key: KeyValue): PendingRow | undefined {
-    if (this.byKey === undefined && this.rows.length > SEARCHED_MAX) this.hashRows();
-    if (this.byKey !== undefined) return this.byKey.get(key);
+  find(key: RowKey): PendingRow | undefined {
+    return (this.filter & filterBitsOf(key)) === 0 ? undefined : this.search(key);
+  }
+
+  private search(key: RowKey): PendingRow | undefined {
     const { rows } = this;
+    if (rows.length > SEARCHED_MAX) return this.findByHash(key);
     for (let i = 0; i < rows.length; i++) {
       const row = rows[i]!;
-      if (isSameKey(row.key, key)) return row;
+      if (isSameRowKey(row.rowKey, key)) return row;
     }
     return undefined;
+  }
+
+  private findByHash(key: RowKey): PendingRow | undefined {
+    this.byKey ??= this.hashRows();
+    const position = this.byKey.find(this.table.primary.layout.hashOf(key), key, this);
+    return position < 0 ? undefined : this.rows[position];
+  }
+
+  hasKey(position: number, key: RowKey): boolean {
+    return isSameRowKey(this.rows[position]!.rowKey, key);
   }
 
   /** Adds a change, and combines it with an earlier one of the same row. */
   write(row: PendingRow, savepoints: Savepoints): void {
     const { rows } = this;
-    const earlier = row.key === null || rows.length === 0 ? undefined : this.find(row.key);
+    const earlier = row.rowKey === null || rows.length === 0 ? undefined : this.find(row.rowKey);
     // Only a second write needs them, and they may still be in a batch.
     const cells = earlier && row.cells;
     row.sequence = this.revision;
     if (earlier === undefined) {
       row.position = rows.length;
       this.rows = appended(rows, row);
+      this.filter |= filterBitsOf(row.rowKey);
+      if (row.rowKey !== null) this.byKey?.add(this.hashOf(row), row.position);
     } else {
       follow(row, earlier, this.schema);
       (rows as PendingRow[])[row.position] = row;
@@ -220,7 +248,7 @@ export class RowBuffer {
     if (row.isMoved) this.mayHaveMoved = true;
     if (row.origin === "insert") this.countInsert(row);
     if (row.onConflict === "ignore") this.noteIgnoring(row, earlier);
-    this.changed(row.key, row.position, row);
+    this.changed(row.position);
     savepoints.noteRow?.(this, row);
     if (savepoints.savepoints > 0) this.undoLater(savepoints, row, earlier, cells?.includes(undefined));
   }
@@ -229,6 +257,7 @@ export class RowBuffer {
   fill(rows: readonly PendingRow[]): void {
     for (let i = 0; i < rows.length; i++) rows[i]!.position = i;
     this.rows = rows;
+    this.filter = -1;
     this.revision++;
   }
 
@@ -274,13 +303,16 @@ export class RowBuffer {
     isPartial = false,
   ): void {
     savepoints.onRollback(() => {
-      if (earlier === undefined && row.key !== null) this.undoneKeys = appended(this.undoneKeys, row.key);
+      if (earlier === undefined && row.key !== null) {
+        this.undoneKeys = appended(this.undoneKeys, row.key);
+        this.byKey?.remove(this.hashOf(row), row.position);
+      }
       // IS-5: a rollback does not undo reads.
       if (earlier !== undefined && isPartial) earlier.isReadBack ||= row.isReadBack;
       if (earlier === undefined) (this.rows as PendingRow[]).pop();
       else (this.rows as PendingRow[])[row.position] = earlier;
       this.inserts += Number(earlier?.origin === "insert") - Number(row.origin === "insert");
-      this.changed(row.key, row.position, earlier);
+      this.changed(row.position);
       savepoints.noteUndone?.(this.table.name);
     });
   }
@@ -295,23 +327,26 @@ export class RowBuffer {
     this.inserts++;
   }
 
-  private changed(key: KeyValue | null, position: number, row: PendingRow | undefined): void {
+  private changed(position: number): void {
     this.revision++;
-    if (this.byKey !== undefined || this.entries !== undefined) this.reindex(key, position, row);
-  }
-
-  private reindex(key: KeyValue | null, position: number, row: PendingRow | undefined): void {
-    if (this.byKey !== undefined && key !== null) {
-      if (row === undefined) this.byKey.delete(key);
-      else this.byKey.set(key, row);
-    }
     if (this.entries !== undefined) for (const entries of this.entries) entries?.invalidate(position);
   }
 
-  private hashRows(): void {
-    this.byKey = new LargeMap();
-    for (const row of this.rows) if (row.key !== null) this.byKey.set(row.key, row);
+  private hashOf({ rowKey }: PendingRow): number {
+    return this.table.primary.layout.hashOf(rowKey!);
   }
+
+  private hashRows(): HashIndex {
+    const byKey = new HashIndex(Math.max(HASHED_MIN, this.rows.length));
+    for (const row of this.rows) if (row.rowKey !== null) byKey.add(this.hashOf(row), row.position);
+    return byKey;
+  }
+}
+
+/** One bit of the hash, if that costs nothing. Any other key may equal each one. */
+function filterBitsOf(key: RowKey | null): number {
+  if (typeof key === "number") return 1 << key;
+  return typeof key === "object" && key !== null ? 1 << key.hash : -1;
 }
 
 function follow(row: PendingRow, earlier: PendingRow, schema: Schema): void {
@@ -353,6 +388,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
   /** Set by `apply`, if the record has an effect. */
   declare segment: HistorySegment | undefined;
   declare private keys: Set<RowChange["key"]> | undefined;
+  declare private rowIds: Set<number> | undefined;
 
   constructor(
     table: Table,
@@ -371,6 +407,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
     this.hasEffect = hasEffect;
     this.segment = undefined;
     this.keys = undefined;
+    this.rowIds = undefined;
   }
 
   /** The loop is not in the constructor, because V8 would then construct the object in a generic way. */
@@ -423,7 +460,7 @@ export class TableWrite implements ChangeRecord, RowWrites {
     if (this.ordered !== undefined || earlier.ordered !== undefined) return false;
     if (table.log.summaryAfter(snapshot) !== undefined) return false;
     for (let i = 0; i < changes.length; i++) {
-      const key = changes[i]!.key as KeyValue | null;
+      const key = changes[i]!.rowKey ?? (changes[i]!.key as KeyValue | null);
       if (key !== null && table.log.newestAfter(key, snapshot) !== undefined) return false;
     }
     return true;
@@ -447,14 +484,10 @@ export class TableWrite implements ChangeRecord, RowWrites {
 
   overwrites(rowReads: RowReads): boolean {
     const reads = rowReads as TableReads;
-    const { overwrittenKeys, ranges, hasAllRows, hasCount } = reads;
+    const { ranges, hasAllRows, hasCount } = reads;
     const { changes } = this;
     if (hasAllRows || ranges.length * changes.length > COMPARISONS_MAX) return true;
-    this.keys ??= new Set(changes.map(({ key }) => key));
-    for (let i = 0; i < reads.keyCount; i++) {
-      const key = reads.keyAt(i);
-      if (this.keys!.has(key) && overwrittenKeys?.has(key) !== true) return true;
-    }
+    if (this.overwritesRows(reads) || this.overwritesKeys(reads)) return true;
     if (hasCount && changes.some(({ rowId, cells }) => rowId < 0 !== (cells === undefined))) return true;
     return ranges.some((range) => {
       const index = this.table.indexes[this.table.indexNumber(range.index)]!;
@@ -464,6 +497,24 @@ export class TableWrite implements ChangeRecord, RowWrites {
         return wasInRange || (cells !== undefined && index.layout.isInRange(range, cells, before));
       });
     });
+  }
+
+  private overwritesRows(reads: TableReads): boolean {
+    for (let i = 0; i < reads.rowCount; i++) {
+      const rowId = reads.rowIdAt(i);
+      this.rowIds ??= new Set(this.changes.map((change) => change.rowId));
+      if (this.rowIds.has(rowId) && reads.overwrittenRows?.has(rowId) !== true) return true;
+    }
+    return false;
+  }
+
+  private overwritesKeys({ keys, overwrittenKeys }: TableReads): boolean {
+    for (let i = 0; i < keys.length; i++) {
+      const key = keyValueOf(keys[i]!);
+      this.keys ??= new Set(this.changes.map((change) => change.key));
+      if (this.keys.has(key) && overwrittenKeys?.has(key) !== true) return true;
+    }
+    return false;
   }
 }
 
@@ -504,7 +555,7 @@ export function resolveChanges(buffer: RowBuffer, table: Table): TableWrite {
     const row = rows[i]!;
     // A row id is never reused, and the key of a row never changes.
     const isKnown = row.seenRowId >= 0 && isSameTable && (!hasLostRows || table.rows.has(row.seenRowId));
-    row.rowId = isKnown ? row.seenRowId : row.key === null ? -1 : table.primary.find(row.key);
+    row.rowId = isKnown ? row.seenRowId : row.rowKey === null ? -1 : table.primary.find(row.rowKey);
     if (!isKnown || row.origin === "append" || row.isNew) checkRow(table, row, keyColumn, wide);
     const { cells } = row;
     if (cells !== undefined || row.rowId >= 0) hasEffect = true;
@@ -534,12 +585,12 @@ function withNewestDefaults(
 function withDefaults(
   rows: readonly PendingRow[],
   { primary, schema }: Table,
-  rowIdOf: (key: KeyValue) => number,
+  rowIdOf: (key: RowKey) => number,
   wide?: WideColumns,
 ): readonly PendingRow[] {
   const positions = sqlDefaultPositions(schema).filter((at) => wide?.[at] === undefined);
   // An update has no cells of the key.
-  const needsAny = ({ cells, key }: PendingRow) =>
+  const needsAny = ({ cells, rowKey: key }: PendingRow) =>
     cells?.[primary.layout.positions[0]!] !== undefined &&
     positions.some((at) => cells[at] === undefined) &&
     (key === null || rowIdOf(key) < 0);
@@ -557,8 +608,8 @@ function hasColumnsOf({ schema }: RowBuffer, rows: RowStore): boolean {
 }
 
 /** Such a row is the only write of its key, so it has no other state that the commit needs. */
-function withoutWideCells({ key, inBatch, origin }: PendingRow): PendingRow {
-  const row = new PendingRow(key, inBatch!.cells, -1, "fail");
+function withoutWideCells({ rowKey, inBatch, origin }: PendingRow): PendingRow {
+  const row = new PendingRow(rowKey, inBatch!.cells, -1, "fail");
   row.origin = origin;
   return row;
 }
@@ -587,7 +638,7 @@ export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: numbe
     ? withDefaults(buffer.finalRows, table, (key) => table.rowIdAt(key, snapshot))
     : buffer.finalRows;
   const ordered = rows.ordered && newOrderOf(rows, finalRows, buffer);
-  for (const { key, cells, origin, isMoved } of finalRows) {
+  for (const { rowKey: key, cells, origin, isMoved } of finalRows) {
     const rowId = key === null ? -1 : table.rowIdAt(key, snapshot);
     if (rowId >= 0 && origin === "append") throw table.violation(table.primary, rows.row(rowId));
     if (rowId >= 0 && isMoved) rows.delete(rowId);
@@ -599,20 +650,21 @@ export function rowsWithChanges(buffer: RowBuffer, table: Table, snapshot: numbe
 
 function checkRow(
   table: Table,
-  { key, rowId, cells, origin, isNew }: PendingRow,
+  { rowKey: key, rowId, cells, origin, isNew }: PendingRow,
   keyColumn: string,
   wide: WideColumns | undefined,
 ): void {
   if (rowId >= 0 && origin === "append") {
     // The transaction saw no such row. Its next attempt will, and then gives up the inferred key.
-    if (isInferredKey(keyColumn)) throw writeConflict(table.name, key!);
+    if (isInferredKey(keyColumn)) throw writeConflict(table.name, keyValueOf(key!));
     throw table.violation(table.primary, table.primary.cellsAt(rowId));
   }
   if (cells === undefined) return;
   if (key === null && table.definition !== undefined) throw table.violation(table.primary, cells);
   if (rowId >= 0 && !isNew) return;
   // An update has no cells of the key. Its row is gone only after a conflict of the whole table was resolved.
-  if (cells[table.primary.layout.positions[0]!] === undefined) throw writeConflict(table.name, key!);
+  if (cells[table.primary.layout.positions[0]!] === undefined)
+    throw writeConflict(table.name, keyValueOf(key!));
   const { fields } = table.schema;
   for (let i = 0; i < cells.length; i++) {
     // `follow` has given nulls to a row that replaces a deleted one.

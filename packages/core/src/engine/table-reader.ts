@@ -2,6 +2,7 @@
 
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { type CellRow, withMissingCells } from "./cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
@@ -36,8 +37,13 @@ export function batchOfFound({ table }: Pick<TableReader, "table">, found: reado
   );
 }
 
-export function keyOf({ primary }: Table, found: Found): KeyValue | null {
-  return typeof found === "number" ? primary.keyAt(found) : primary.layout.keyOf(found);
+export function rowKeyOf({ primary }: Table, found: Found): RowKey | null {
+  return typeof found === "number" ? primary.rowKeyAt(found) : primary.layout.rowKeyOf(found);
+}
+
+/** `rowKeyOf` as a primitive. */
+export function keyOf(table: Table, found: Found): KeyValue | null {
+  return keyValueOf(rowKeyOf(table, found));
 }
 
 export function entryOf(table: Table, index: number, found: Found): SortValue[] {
@@ -46,7 +52,7 @@ export function entryOf(table: Table, index: number, found: Found): SortValue[] 
 }
 
 /** A buffered row that is not deleted, with the cells that it keeps from the table. */
-export function completeRow({ table, snapshot }: TableReader, { key, cells }: PendingRow): CellRow {
+export function completeRow({ table, snapshot }: TableReader, { rowKey: key, cells }: PendingRow): CellRow {
   if (!cells!.includes(undefined)) return cells as CellRow;
   const found = key === null ? undefined : table.rowAt(key, snapshot);
   if (found === undefined) return newRowOf(cells!, table.schema);

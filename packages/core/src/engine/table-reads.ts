@@ -1,25 +1,26 @@
 /**
- * What one transaction has read of one table as of one timestamp: rows by key, ranges of indexes, the number
+ * What one transaction has read of one table as of one timestamp: single rows, ranges of indexes, the number
  * of rows, or all of them. Each read includes the definition (RW-2). The table's undo log tells which
  * commits have overwritten them (RW-1, RW-6, TB-8).
+ *
+ * A row that the table holds as it was read is noted by its id, as Silo and Hekaton note a record by its
+ * address. Any other, such as an absent one, is noted by its key.
  */
-import { isSameKey, type KeyValue } from "../arrow/key-value.ts";
+
+import type { KeyValue } from "../arrow/key-value.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { OverwriterVisitor, RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
+import { isSameRowKey, keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { IndexRange } from "../table/index-range.ts";
 import type { Table } from "./table.ts";
 import type { UndoRecord } from "./undo/undo-record.ts";
 import { TableWaiters } from "./waiters.ts";
 
-const DEDUPLICATED_KEYS_MIN = 1024;
-/** A transaction that reads more rows by key counts as reading the whole table. */
-const KEYS_MAX = 2 ** 22;
-
-interface KeyList {
-  keys: KeyValue[];
-  deduplicatedAt: number;
-}
+const DEDUPLICATED_MIN = 1024;
+/** A transaction that reads more single rows counts as reading the whole table. */
+const ROWS_MAX = 2 ** 22;
+const NO_ROW = -1;
 
 export class TableReads implements RowReads {
   declare readonly table: Table;
@@ -30,12 +31,16 @@ export class TableReads implements RowReads {
   declare ranges: readonly IndexRange[];
   declare hasAllRows: boolean;
   declare hasCount: boolean;
-  /** The keys that had been overwritten by the commit. A later writer does not overwrite what was read. */
+  /** A key may occur more than once, and so may a row id. */
+  declare keys: readonly RowKey[];
+  /** Those that had been overwritten by the commit. A later writer does not overwrite what was read. */
   declare overwrittenKeys: Set<KeyValue> | undefined;
+  declare overwrittenRows: Set<number> | undefined;
   /** Most transactions read one or two rows, which need no list. */
-  declare private firstKey: KeyValue | undefined;
-  declare private secondKey: KeyValue | undefined;
-  declare private moreKeys: KeyList | undefined;
+  declare private firstRowId: number;
+  declare private secondRowId: number;
+  declare private moreRowIds: number[] | undefined;
+  declare private deduplicatedAt: number;
 
   /** @param version the version of the key that points to the table */
   constructor(table: Table, version: Version<unknown>, asOf: number, next: RowReads | undefined) {
@@ -47,52 +52,64 @@ export class TableReads implements RowReads {
     this.ranges = NONE;
     this.hasAllRows = false;
     this.hasCount = false;
+    this.keys = NONE;
     this.overwrittenKeys = undefined;
-    this.firstKey = undefined;
-    this.secondKey = undefined;
-    this.moreKeys = undefined;
+    this.overwrittenRows = undefined;
+    this.firstRowId = NO_ROW;
+    this.secondRowId = NO_ROW;
+    this.moreRowIds = undefined;
+    this.deduplicatedAt = DEDUPLICATED_MIN;
   }
 
   get size(): number {
-    return 1 + this.keyCount + this.ranges.length;
+    return 1 + this.rowCount + this.keys.length + this.ranges.length;
   }
 
-  /** A key may occur more than once. */
-  get keyCount(): number {
-    if (this.secondKey === undefined) return this.firstKey === undefined ? 0 : 1;
-    return 2 + (this.moreKeys?.keys.length ?? 0);
+  /** The number of row ids. */
+  get rowCount(): number {
+    if (this.secondRowId === NO_ROW) return this.firstRowId === NO_ROW ? 0 : 1;
+    return 2 + (this.moreRowIds?.length ?? 0);
   }
 
-  get keys(): KeyValue[] {
-    return Array.from({ length: this.keyCount }, (_, i) => this.keyAt(i));
+  rowIdAt(i: number): number {
+    return i === 0 ? this.firstRowId : i === 1 ? this.secondRowId : this.moreRowIds![i - 2]!;
   }
 
-  keyAt(i: number): KeyValue {
-    return i === 0 ? this.firstKey! : i === 1 ? this.secondKey! : this.moreKeys!.keys[i - 2]!;
+  /** It searches the rows one by one. @param rowId -1 if the table lacks the row */
+  hasRow(rowId: number, key: RowKey): boolean {
+    for (let i = 0; i < this.rowCount; i++) if (this.rowIdAt(i) === rowId) return true;
+    return this.keys.some((each) => isSameRowKey(each, key));
   }
 
-  /** It searches the keys one by one. */
-  hasKey(key: KeyValue): boolean {
-    if (isSameKey(this.firstKey, key) || isSameKey(this.secondKey, key)) return true;
-    return this.moreKeys?.keys.includes(key) === true;
+  addRowId(rowId: number): void {
+    if (this.firstRowId === NO_ROW) this.firstRowId = rowId;
+    else if (this.firstRowId === rowId) return;
+    else if (this.secondRowId === NO_ROW) this.secondRowId = rowId;
+    else if (this.secondRowId !== rowId) this.addToList(rowId);
   }
 
-  addKey(key: KeyValue): void {
-    if (this.firstKey === undefined) this.firstKey = key;
-    else if (this.firstKey === key) return;
-    else if (this.secondKey === undefined) this.secondKey = key;
-    else if (this.secondKey !== key) this.addToList(key);
-  }
-
-  private addToList(key: KeyValue): void {
-    this.moreKeys ??= { keys: [], deduplicatedAt: DEDUPLICATED_KEYS_MIN };
-    const list = this.moreKeys;
+  private addToList(rowId: number): void {
+    const list = this.moreRowIds;
+    if (list === undefined) this.moreRowIds = [rowId];
     // Most updates follow a read of their row.
-    if (list.keys.at(-1) === key || list.keys.push(key) <= list.deduplicatedAt) return;
-    list.keys = [...new Set(list.keys)];
-    list.deduplicatedAt = Math.max(DEDUPLICATED_KEYS_MIN, 2 * list.keys.length);
-    if (list.keys.length < KEYS_MAX) return;
-    this.moreKeys = undefined;
+    else if (list[list.length - 1] !== rowId && list.push(rowId) > this.deduplicatedAt) this.deduplicate();
+  }
+
+  addKey(key: RowKey): void {
+    const { keys } = this;
+    if (keys.length > 0 && isSameRowKey(keys[keys.length - 1], key)) return;
+    this.keys = appended(keys, key);
+    if (this.keys.length > this.deduplicatedAt) this.deduplicate();
+  }
+
+  private deduplicate(): void {
+    this.moreRowIds &&= [...new Set(this.moreRowIds)];
+    this.keys = [...new Set(this.keys.map((key) => keyValueOf(key)))];
+    const count = this.rowCount + this.keys.length;
+    this.deduplicatedAt = Math.max(DEDUPLICATED_MIN, 2 * count);
+    if (count < ROWS_MAX) return;
+    this.moreRowIds = undefined;
+    this.keys = NONE;
     this.hasAllRows = true;
   }
 
@@ -109,14 +126,39 @@ export class TableReads implements RowReads {
     )
       return false;
     if (log.lastChange <= asOf) return true;
-    for (let i = 0; i < this.keyCount; i++) {
-      const record = log.firstAfter(this.keyAt(i), asOf);
+    return this.eachOfRows(visit) && this.eachOfKeys(visit) && (this.hasOnlyKeys || this.eachInRanges(visit));
+  }
+
+  private eachOfRows(visit: OverwriterVisitor): boolean {
+    const { table, asOf } = this;
+    const { log, rows, primary } = table;
+    let deleted: Map<number, RowKey | null> | undefined;
+    for (let i = 0; i < this.rowCount; i++) {
+      const rowId = this.rowIdAt(i);
+      if (!log.mayHaveChanged(rowId, asOf)) continue;
+      const exists = rows.has(rowId);
+      if (!exists) deleted ??= deletedKeys(log.recordsAfter(asOf));
+      const key = exists ? primary.rowKeyAt(rowId) : deleted!.get(rowId);
+      if (key === undefined) throw new Error("Invariant RW-18: the log has each row that a snapshot sees");
+      const record = log.firstAfter(key!, asOf);
       if (record === undefined) continue;
-      this.overwrittenKeys ??= new Set();
-      this.overwrittenKeys.add(this.keyAt(i));
+      this.overwrittenRows ??= new Set();
+      this.overwrittenRows.add(rowId);
       if (!this.report(record, visit)) return false;
     }
-    return this.hasOnlyKeys || this.eachInRanges(visit);
+    return true;
+  }
+
+  private eachOfKeys(visit: OverwriterVisitor): boolean {
+    const { table, asOf, keys } = this;
+    for (let i = 0; i < keys.length; i++) {
+      const record = table.log.firstAfter(keys[i]!, asOf);
+      if (record === undefined) continue;
+      this.overwrittenKeys ??= new Set();
+      this.overwrittenKeys.add(keyValueOf(keys[i]!));
+      if (!this.report(record, visit)) return false;
+    }
+    return true;
   }
 
   visitSummary(visit: OverwriterVisitor): boolean {
@@ -133,9 +175,13 @@ export class TableReads implements RowReads {
     );
   }
 
+  /** No commit may have overwritten the reads, so all their rows exist. */
   park(wake: () => void): () => void {
-    this.table.waiters ??= new TableWaiters(this.table);
-    return this.table.waiters.add(this, wake);
+    const { table, ranges, hasAllRows, hasCount } = this;
+    const keys = this.keys.map((key) => keyValueOf(key));
+    for (let i = 0; i < this.rowCount; i++) keys.push(table.primary.keyAt(this.rowIdAt(i))!);
+    table.waiters ??= new TableWaiters(table);
+    return table.waiters.add({ keys, ranges, hasAllRows, hasCount }, wake);
   }
 
   private get hasOnlyKeys(): boolean {
@@ -159,4 +205,10 @@ export class TableReads implements RowReads {
     const kind = before === undefined ? "phantom" : "read-write";
     return visit(kind, this.table.name, stamp.timestamp, stamp.earliestOut, key ?? undefined);
   }
+}
+
+function deletedKeys(records: readonly UndoRecord[]): Map<number, RowKey | null> {
+  const keys = new Map<number, RowKey | null>();
+  for (const record of records) if (record.after === undefined) keys.set(record.rowId, record.rowKey);
+  return keys;
 }

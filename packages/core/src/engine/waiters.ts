@@ -74,9 +74,10 @@ export class TableWaiters {
     this.#woken.clear();
   }
 
-  #wakeReaders({ key, before, after }: UndoRecord): void {
+  #wakeReaders(record: UndoRecord): void {
+    const { before, after } = record;
     if (before === undefined && after === undefined) return;
-    if (key !== null) this.#byKey.get(key)?.forEach(call);
+    if (record.rowKey !== null && this.#byKey.size > 0) this.#byKey.get(record.key!)?.forEach(call);
     if (this.#ofAllRows.size > 0) this.#ofAllRows.forEach(call);
     if (before === undefined || after === undefined) this.#ofCount.forEach(call);
     if (this.#byRange.isEmpty) return;

@@ -8,12 +8,12 @@ import type { TableAccess } from "../access/table-access.ts";
 import type { TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellRow } from "../engine/cells/cell.ts";
 import type { PendingRow } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import { cellsOf, entryOf } from "../engine/table-reader.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import { assertKeyedBy, entryColumns, type TableDefinition } from "../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
@@ -86,7 +86,7 @@ export class SpreadTable implements TableAccess {
     return -1;
   }
 
-  find(key: KeyValue, isLookup?: boolean): CellRow | undefined {
+  find(key: RowKey, isLookup?: boolean): CellRow | undefined {
     const findIn = (open: TableAccess) => {
       const found = open.find(key, isLookup);
       return found === undefined ? undefined : cellsOf(open.table, found);
@@ -94,7 +94,7 @@ export class SpreadTable implements TableAccess {
     return this.#read(this.#numberOfKey(key), findIn).find((cells) => cells !== undefined);
   }
 
-  mayHave(key: KeyValue): boolean {
+  mayHave(key: RowKey): boolean {
     return this.#read(this.#numberOfKey(key), (open) => open.mayHave(key)).includes(true);
   }
 
@@ -162,7 +162,7 @@ export class SpreadTable implements TableAccess {
     return open;
   }
 
-  #numberOfKey(key: KeyValue): number | undefined {
+  #numberOfKey(key: RowKey): number | undefined {
     return this.layout.numberOfKey(this.table.keyColumn, key);
   }
 

@@ -109,9 +109,10 @@ export function mayConflict(state: TransactionState, effects: readonly Entry[]):
     const reads = comparedReads(state.active.rowReads as TableReads | undefined, table);
     if (reads === "any") return true;
     for (let j = 0; j < changes.length; j++) {
-      const { rowId, cells, key: absentKey } = changes[j]!;
-      const key = rowId >= 0 ? table.primary.keyAt(rowId) : (absentKey ?? table.primary.layout.keyOf(cells!));
-      if (key === null || buffer?.find(key) !== undefined || reads?.hasKey(key) === true) return true;
+      const { rowId, cells } = changes[j]!;
+      const { primary } = table;
+      const key = rowId >= 0 ? primary.rowKeyAt(rowId) : (changes[j]!.key ?? primary.layout.rowKeyOf(cells!));
+      if (key === null || buffer?.find(key) !== undefined || reads?.hasRow(rowId, key) === true) return true;
     }
   }
   return false;

@@ -1,9 +1,8 @@
 /**
  * Composite keys. Where a key column name is expected, a composite key uses the names of its columns joined
- * by a separator. Its value is one string, so that it is compared, hashed and sent like any other key.
+ * by a separator. Its value in logs and messages is one string. The engine uses a `CompositeKey` instead.
  */
-import type { KeyValue } from "../arrow/key-value.ts";
-import { hashOfBytes, TextKey, useTextKey } from "./text-key.ts";
+import { bytesKey, type KeyValue } from "../arrow/key-value.ts";
 
 const SEPARATOR = "\u001f";
 
@@ -42,31 +41,10 @@ export function plainKeyName(keyName: string): string {
   return isInferredKey(keyName) ? keyName.slice(INFERRED.length) : keyName;
 }
 
-/** There are enough for the keys of several open transactions. */
-const JOINED_BITS = 7;
-const joinedKeys = Array.from({ length: 1 << JOINED_BITS }, () => new TextKey());
-
-/**
- * Null if a part is null. Each part is prefixed with its length, so different parts produce different keys.
- * A recent key is the same string as before, which V8 compares by its address.
- *
- * @param parts are kept, so the caller must not change them
- */
+/** Null if a part is null. Each part is prefixed with its length, so different parts give different keys. */
 export function joinKey(parts: readonly (KeyValue | null)[]): KeyValue | null {
-  const key = joinedKeys[quickHashOf(parts) >>> (32 - JOINED_BITS)]!;
-  if (!hasParts(key, parts)) {
-    const end = writeShortKey(parts);
-    if (end < 0) return joinAsText(parts);
-    key.loadJoined(parts, shortKey, end);
-  }
-  useTextKey(key);
-  return key.text;
-}
-
-/** The hash of `joinKey`, without making the key. Undefined if it is null or long. */
-export function hashOfJoined(parts: readonly (KeyValue | null)[]): number | undefined {
   const end = writeShortKey(parts);
-  return end < 0 ? undefined : hashOfBytes(shortKey, 0, end);
+  return end < 0 ? joinAsText(parts) : bytesKey(shortKey, 0, end);
 }
 
 function writeShortKey(parts: readonly (KeyValue | null)[]): number {
@@ -77,24 +55,6 @@ function writeShortKey(parts: readonly (KeyValue | null)[]): number {
 
 function joinAsText(parts: readonly (KeyValue | null)[]): string | null {
   return parts.includes(null) ? null : parts.map((part) => `${String(part).length}:${part}`).join("");
-}
-
-/** It reads only the last character of a text. Keys with equal results merely evict each other. */
-function quickHashOf(parts: readonly (KeyValue | null)[]): number {
-  let hash = 0;
-  for (let i = 0; i < parts.length; i++) {
-    const part = parts[i];
-    if (typeof part === "number") hash ^= part;
-    else if (typeof part === "string" && part.length > 0) hash ^= charCodeAt.call(part, part.length - 1);
-    hash = Math.imul(hash, 0x9e3779b1);
-  }
-  return hash;
-}
-
-function hasParts({ parts: known }: TextKey, parts: readonly (KeyValue | null)[]): boolean {
-  if (known === undefined || known.length !== parts.length) return false;
-  for (let i = parts.length - 1; i >= 0; i--) if (known[i] !== parts[i]) return false;
-  return true;
 }
 
 /** A key that fits is put together here. Concatenating and flattening strings costs three times as much. */

@@ -7,12 +7,9 @@ import { type Data, DataType, type Schema } from "apache-arrow";
 import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { codecsOf } from "./plain-columns.ts";
-import { compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
+import { COMPILED_FROM_ROWS, compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
 import type { StoredRow } from "./stored-rows.ts";
 import { type ColumnCodec, owned } from "./value-codec.ts";
-
-/** Compiling costs as much as a few hundred rows, so it is skipped for formats that build fewer. */
-const COMPILED_FROM_ROWS = 256;
 
 export class RowFormat {
   readonly schema: Schema;

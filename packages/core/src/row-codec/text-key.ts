@@ -2,11 +2,9 @@
  * Recent keys that were strings, with what is known about them. A character of a string costs V8 several
  * times as much as a byte, and a transaction checks, hashes and compares each key repeatedly.
  */
-import { bytesKey, type KeyValue } from "../arrow/key-value.ts";
 
 /** The bytes of a longer key are not kept. */
 const BYTES_MAX = 64;
-const NO_BYTES = new Uint8Array(0);
 const FNV_PRIME = 0x01000193;
 /** See `engine/cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
@@ -18,17 +16,10 @@ export class TextKey {
   isAscii = false;
   /** Whether `bytes` begins with the characters of `text`. */
   hasBytes = false;
-  readonly bytes: Uint8Array;
-  /** The parts of a composite key, if they are known. */
-  parts: readonly (KeyValue | null)[] | undefined = undefined;
+  readonly bytes: Uint8Array = new Uint8Array(BYTES_MAX);
   /** The index that has found the key last, as a number that keeps no table in memory, and its result. */
   foundBy = 0;
   rowId = -1;
-
-  /** @param bytes only `load` needs them */
-  constructor(bytes: Uint8Array = NO_BYTES) {
-    this.bytes = bytes;
-  }
 
   load(text: string): void {
     const { bytes } = this;
@@ -47,14 +38,6 @@ export class TextKey {
     this.hasBytes = bits < 256 && length <= BYTES_MAX;
     this.foundBy = 0;
   }
-
-  /** Like `load` of the composite key with these parts and bytes. Only the parts are kept. */
-  loadJoined(parts: readonly (KeyValue | null)[], bytes: Uint8Array, length: number): void {
-    this.text = bytesKey(bytes, 0, length);
-    this.hash = hashOfBytes(bytes, 0, length);
-    this.parts = parts;
-    this.foundBy = 0;
-  }
 }
 
 /** `TextKey.hash` of the text with these characters. */
@@ -64,27 +47,22 @@ export function hashOfBytes(bytes: Uint8Array, from: number, to: number): number
   return hash ^ (hash >>> 15);
 }
 
-const loaded = [new TextKey(new Uint8Array(BYTES_MAX)), new TextKey(new Uint8Array(BYTES_MAX))];
-/** Each is the one in `loaded`, or a composite key. */
-const recent = [...loaded];
+/** Like `hashOfBytes`, of a part of a text. */
+export function hashOfChars(text: string, from: number, to: number): number {
+  let hash = to - from;
+  for (let i = from; i < to; i++) hash = Math.imul(hash ^ charCodeAt.call(text, i), FNV_PRIME);
+  return hash ^ (hash >>> 15);
+}
+
+const recent = [new TextKey(), new TextKey()];
 const newest = { position: 0 };
 
-/** The result is valid until this function or `joinKey` is called for another text. */
+/** The result is valid until this function is called for another text. */
 export function textKeyOf(text: string): TextKey {
   const last = recent[newest.position]!;
   if (last.text === text) return last;
   newest.position ^= 1;
   const other = recent[newest.position]!;
-  if (other.text === text) return other;
-  const key = loaded[newest.position]!;
-  if (key !== other) recent[newest.position] = key;
-  key.load(text);
-  return key;
-}
-
-/** Lets `textKeyOf` find a composite key. */
-export function useTextKey(key: TextKey): void {
-  if (recent[newest.position] === key) return;
-  newest.position ^= 1;
-  recent[newest.position] = key;
+  if (other.text !== text) other.load(text);
+  return other;
 }

@@ -3,12 +3,12 @@
 import { type Flow, run, wait } from "../access/flow.ts";
 import { changeOf, checkUnique, tryInsert } from "../access/row-writes.ts";
 import type { TableAccess } from "../access/table-access.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf, type Found } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -124,13 +124,13 @@ function checkComplete({ name, schema: { fields }, primary }: RuledTable, cells:
 
 /** Returns false if the key is taken. */
 function tryAdding({ write, cells, isInsert }: NewRow, open: TableAccess): boolean {
-  const row = pendingRow(write, write.table.primary.keyOf(cells)!, cells);
+  const row = pendingRow(write, write.table.primary.rowKeyOf(cells)!, cells);
   if (isInsert) return tryInsert(open, row, write.policy);
   open.write(row, write.policy);
   return true;
 }
 
-function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cells | undefined): PendingRow {
+function pendingRow({ policy, nullFields }: RowWrite, key: RowKey, cells: Cells | undefined): PendingRow {
   const row = new PendingRow(key, cells, -1, policy.onConflict as RowResolution);
   if (nullFields !== undefined) row.nullFields = nullFields;
   return row;
@@ -141,7 +141,7 @@ function pendingRow({ policy, nullFields }: RowWrite, key: KeyValue, cells: Cell
  */
 export function storedRow(
   { holder, store, table }: RowWrite,
-  key: KeyValue,
+  key: RowKey,
 ): MaybePromise<CellRow | undefined> {
   const find = (open: TableAccess) => {
     const found = open.find(key, true);
@@ -161,7 +161,7 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
   // A complete row depends on the stored one only if it may take a value that another table refers to.
   const isBlind = !cells.includes(undefined) && !table.mayLoseValues;
   if (hasKey && isBlind) store.sequences.noteOverwrite(table);
-  const key = hasKey && !isBlind ? table.primary.keyOf(cells)! : undefined;
+  const key = hasKey && !isBlind ? table.primary.rowKeyOf(cells)! : undefined;
   const old = key === undefined ? undefined : yield* wait(storedRow(write, key));
   if (old === undefined) yield* wait(addRow(write, cells, fillers, !hasKey));
   else yield* changeRow({ write, key: key!, cells, checksUnique: false }, old);
@@ -175,7 +175,7 @@ export function* upsertRow(write: RowWrite, given: Cells, fillers: readonly Fill
  */
 export function updateRow(
   write: RowWrite,
-  key: KeyValue,
+  key: RowKey,
   cells: Cells,
   open: TableAccess,
 ): MaybePromise<boolean> {
@@ -189,7 +189,7 @@ export function updateRow(
 
 interface RowChange {
   readonly write: RowWrite;
-  readonly key: KeyValue;
+  readonly key: RowKey;
   /** Those that it assigns. */
   readonly cells: Cells;
   /** False if the commit checks the unique indexes. */
@@ -254,7 +254,7 @@ function someCells({ table }: TableAccess, found: Found, positions: readonly num
   return cells;
 }
 
-export function* deleteRow(write: RowWrite, key: KeyValue): Flow<void> {
+export function* deleteRow(write: RowWrite, key: RowKey): Flow<void> {
   const { holder, store, table, policy } = write;
   store.sequences.noteRemoval(table);
   if (table.rules.referrers.length === 0)
@@ -270,7 +270,7 @@ export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<voi
   const { holder, store, obligations, table, policy } = write;
   store.sequences.noteRemoval(table);
   const deleteAll = (open: TableAccess) => {
-    for (const old of rows) open.write(pendingRow(write, table.primary.keyOf(old)!, undefined), policy);
+    for (const old of rows) open.write(pendingRow(write, table.primary.rowKeyOf(old)!, undefined), policy);
   };
   yield* wait(store.use(table, deleteAll, holder));
   const moves = rows.map((old) => ({ old, now: "deleted" }) as const);

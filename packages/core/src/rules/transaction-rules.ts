@@ -3,17 +3,18 @@
  * by the writer, through ordinary reads and writes. A transaction that writes no such table has no such
  * object.
  */
+
 import type { Data, RecordBatch } from "apache-arrow";
 import { type Flow, run, wait } from "../access/flow.ts";
 import type { TableAccess } from "../access/table-access.ts";
 import type { TableGuards } from "../access/table-guards.ts";
 import type { TableStore } from "../access/table-store.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import type { BatchChanges } from "../partitions/write-rows.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
 import type { AlterOptions, Define, Wanted } from "../table/table-change.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
@@ -104,7 +105,7 @@ export class TransactionRules {
     }
   }
 
-  delete(table: Table, binding: CellBinding, key: KeyValue, policy: ConflictPolicy): MaybePromise<void> {
+  delete(table: Table, binding: CellBinding, key: RowKey, policy: ConflictPolicy): MaybePromise<void> {
     return this.#run(table.name, deleteRow(this.#rowWrite(table, binding, policy, undefined), key));
   }
 

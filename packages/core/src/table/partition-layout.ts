@@ -1,4 +1,5 @@
 /** The keys of a table's partitions, and which of them a row or a range belongs to. */
+
 import type { RecordBatch } from "apache-arrow";
 import { gatherRows } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
@@ -8,6 +9,7 @@ import { KhonsuError } from "../errors.ts";
 import { isPartitionKey, partitionKeys } from "../partition-key.ts";
 import { columnsOfKey, splitKey } from "../row-codec/composite-key.ts";
 import { isSamePartitioning, type Partitioning } from "../row-codec/partitioning.ts";
+import type { RowKey } from "../row-codec/row-key.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
 import type { IndexRange } from "./index-range.ts";
 import { keyColumnIndex } from "./key-column.ts";
@@ -83,8 +85,9 @@ export class PartitionLayout {
   }
 
   /** As `numberOf`. The parts of a composite key are text, which hashes like the integers themselves. */
-  numberOfKey(keyColumn: string, key: KeyValue): number | undefined {
+  numberOfKey(keyColumn: string, key: RowKey): number | undefined {
     const columns = columnsOfKey(keyColumn);
+    if (typeof key === "object") return this.numberOf(columns, key.parts.map(String));
     return this.numberOf(columns, columns.length === 1 ? [key] : splitKey(key as string));
   }
 

@@ -18,7 +18,9 @@ import {
   heapOfRows,
   type IndexQuery,
   type IndexRange,
+  keyValueOf,
   layoutOf,
+  type RowKey,
   rangeRead,
   type SomeRowType,
   type TableAccess,
@@ -176,16 +178,16 @@ class LocalTable implements TableAccess {
     return typeof found === "number" ? found : -1;
   }
 
-  find(key: KeyValue): Found | undefined {
+  find(key: RowKey): Found | undefined {
     const own = this.buffer?.find(key);
     if (own !== undefined) own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (own === undefined || lacksCells(own)) this.#noteRow(key);
+    if (own === undefined || lacksCells(own)) this.#noteRow(keyValueOf(key));
     if (own === undefined) return this.table.rowAt(key, this.#snapshot);
     return own.cells && completeRow(this.#rows.reader(this.#name), own);
   }
 
-  mayHave(key: KeyValue): boolean {
+  mayHave(key: RowKey): boolean {
     return this.#asClient().mayHave(key);
   }
 
@@ -240,7 +242,7 @@ class LocalTable implements TableAccess {
   #addKeyCells(row: PendingRow): void {
     const { primary, rows } = this.table;
     const { positions } = primary.layout;
-    const { cells, key, seenRowId } = row;
+    const { cells, rowKey: key, seenRowId } = row;
     if (cells === undefined || cells[positions[0]!] !== undefined) return;
     const found =
       seenRowId >= 0

@@ -18,6 +18,8 @@ import {
   heapOfRows,
   type IndexQuery,
   type IndexRange,
+  keyValueOf,
+  type RowKey,
   rangeRead,
   type SomeRowType,
   sqlDefaultPositions,
@@ -26,7 +28,7 @@ import {
   tableBy,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import type { KeyValue, Rows } from "@khonsu/core/values";
+import type { Rows } from "@khonsu/core/values";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import type { VersionIdentity } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
@@ -141,7 +143,8 @@ export class ShardTable implements TableAccess {
     return -1;
   }
 
-  find(key: KeyValue, isLookup = false): CellRow | undefined {
+  find(rowKey: RowKey, isLookup = false): CellRow | undefined {
+    const key = keyValueOf(rowKey);
     const { keyColumn, schema } = this.table;
     // Only a committed row brings the constraints with it.
     const own = isLookup ? this.buffer?.find(key) : undefined;
@@ -165,12 +168,15 @@ export class ShardTable implements TableAccess {
     return found?.cells;
   }
 
-  mayHave(key: KeyValue): boolean {
+  mayHave(key: RowKey): boolean {
     const own = this.buffer?.find(key);
     if (own !== undefined) return own.cells !== undefined;
     const intent = this.#written?.intent;
     if (intent?.kind !== "put") return true;
-    return tableBy(intent.value, this.table.keyColumn, this.#name).cellsAt(key, this.#name) !== undefined;
+    return (
+      tableBy(intent.value, this.table.keyColumn, this.#name).cellsAt(keyValueOf(key), this.#name) !==
+      undefined
+    );
   }
 
   select(index: number, query: IndexQuery, isLookup = false): readonly CellRow[] {

@@ -16,14 +16,41 @@ export interface Prefixes {
 /** This many bytes fit into a number, followed by three bits for their count. */
 const PREFIX_BYTES = 6;
 
+/** For each of the first two parts of an entry, what most of its texts begin with, as in `customer-`. */
+export type Stems = readonly [string, string];
+
+export const NO_STEMS: Stems = ["", ""];
+
+/** A stem has no digits, so that it outlasts the dates and counters in new keys. */
+export function stemOf(a: SortValue, b: SortValue): string {
+  if (typeof a !== "string" || typeof b !== "string") return "";
+  let length = 0;
+  while (length < a.length && a[length] === b[length] && !/\d/.test(a[length]!)) length++;
+  return a.slice(0, length);
+}
+
 /** @param isAfter whether missing values sort last, as in a `Bound` */
-export function setPrefixes(target: Prefixes, values: readonly SortValue[], isAfter: boolean): void {
+export function setPrefixes(
+  target: Prefixes,
+  values: readonly SortValue[],
+  isAfter: boolean,
+  stems: Stems,
+): void {
   const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
   const first = values[0];
-  target.first = first === undefined ? beyond : prefixOf(first, 0);
-  if (first !== undefined && !isWholePrefix(first))
-    target.second = typeof first === "string" ? prefixOf(first, 1) : 0;
-  else target.second = values.length > 1 ? prefixOf(values[1]!, 0) : beyond;
+  if (typeof first === "string") {
+    const start = startOf(first, stems[0]);
+    target.first = prefixOfText(first, stems[0], start);
+    if (first.length - start >= PREFIX_BYTES) {
+      target.second = prefixAt(first, start + PREFIX_BYTES);
+      return;
+    }
+  } else target.first = first === undefined ? beyond : prefixOf(first);
+  const second = values.length > 1 ? values[1] : undefined;
+  if (first !== undefined && typeof first !== "string" && !isWholePrefix(first, "")) target.second = 0;
+  else if (typeof second === "string")
+    target.second = prefixOfText(second, stems[1], startOf(second, stems[1]));
+  else target.second = second === undefined ? beyond : prefixOf(second);
 }
 
 /** A packed integer has six bits for its length, and then its digits after the leading one. */
@@ -57,32 +84,53 @@ export function setPackedPrefixes(
     packed += (value === 0 ? 1 : length * POWERS[digits]! + value) * POWERS[free]!;
   }
   const beyond = isAfter ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
-  const second = part < values.length ? prefixOf(values[part]!, 0) : beyond;
+  const second = part < values.length ? prefixOf(values[part]!) : beyond;
   target.first = part === count || second < 0 ? packed : packed + POWERS[free]! - 1;
   target.second = second;
 }
 
-/** A number that never decreases if the value increases. @param piece which bytes of a text */
-function prefixOf(value: SortValue, piece: number): number {
-  return typeof value === "number" && value < Number.MAX_VALUE ? value : prefixOfOther(value, piece);
+/** A number that never decreases if the value increases. */
+function prefixOf(value: SortValue): number {
+  return typeof value === "number" && value < Number.MAX_VALUE ? value : prefixOfOther(value);
 }
 
-function prefixOfOther(value: SortValue, piece: number): number {
-  if (typeof value === "string") {
-    let prefix = 0;
-    for (let at = piece * PREFIX_BYTES; at < (piece + 1) * PREFIX_BYTES; at++)
-      prefix = prefix * 256 + (at < value.length ? value.charCodeAt(at) : 0);
-    return 8 * prefix + Math.min(PREFIX_BYTES, value.length - piece * PREFIX_BYTES);
-  }
+/** Above each result of `prefixAt`. */
+const TEXT_PREFIXES = 2 ** (8 * PREFIX_BYTES + 3);
+/** See `engine/cells/cell.ts`. */
+const { charCodeAt } = String.prototype;
+
+/** Where the prefix of a text begins. */
+function startOf(text: string, stem: string): number {
+  if (text.length < stem.length) return 0;
+  for (let i = 0; i < stem.length; i++) if (charCodeAt.call(text, i) !== charCodeAt.call(stem, i)) return 0;
+  return stem.length;
+}
+
+/** A text without the stem sorts before or after all that have it, and keeps as many bytes as without one. */
+function prefixOfText(text: string, stem: string, start: number): number {
+  const prefix = prefixAt(text, start);
+  return start === stem.length ? prefix : prefix + (text < stem ? -TEXT_PREFIXES : TEXT_PREFIXES);
+}
+
+function prefixAt(text: string, start: number): number {
+  const count = Math.min(PREFIX_BYTES, text.length - start);
+  let prefix = 0;
+  for (let i = 0; i < PREFIX_BYTES; i++)
+    prefix = prefix * 256 + (i < count ? charCodeAt.call(text, start + i) : 0);
+  return 8 * prefix + count;
+}
+
+function prefixOfOther(value: SortValue): number {
+  if (typeof value === "string") return prefixAt(value, 0);
   if (value === null) return Number.POSITIVE_INFINITY;
   const number = Number(value);
   return Number.isNaN(number) ? Number.MAX_VALUE : Math.min(number, Number.MAX_VALUE);
 }
 
 /** Whether no other value has the same prefix, so that the second prefix can be that of the next column. */
-export function isWholePrefix(value: SortValue): boolean {
+export function isWholePrefix(value: SortValue, stem: string): boolean {
   if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-  if (typeof value === "string") return value.length < PREFIX_BYTES;
+  if (typeof value === "string") return value.length - startOf(value, stem) < PREFIX_BYTES;
   return value === null || Math.abs(Number(value)) <= Number.MAX_SAFE_INTEGER;
 }
 

@@ -2,11 +2,11 @@
 import { Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { joinKey, keyNameOf } from "../../row-codec/composite-key.ts";
+import { compositeKeyOf } from "../../row-codec/row-key.ts";
 import { rowType } from "../../row-codec/row-type.ts";
 import { comparePrefixes } from "../../table/sort-value.ts";
 import { RowStore } from "../rows/row-store.ts";
 import { Table } from "../table.ts";
-import { hashOf } from "./hash-index.ts";
 
 const Row = rowType({ name: new Utf8(), number: new Int32() }, { key: "name" });
 const NAMES = [
@@ -76,12 +76,12 @@ test("composite keys with the same hash lead to their own rows, in any order", (
   const rowsByHash = new Map<number, { name: string; number: number }>();
   let rows: { name: string; number: number }[] = [];
   for (let i = 0; rows.length === 0; i++) {
-    const row = { name: "a", number: Math.imul(i, 0x9e3779b1) >>> 1 };
-    const hash = hashOf(joinKey([row.name, row.number])!);
+    const row = { name: `a${i}`, number: Math.imul(i, 0x9e3779b1) >>> 1 };
+    const { hash } = compositeKeyOf([row.name, row.number])!;
     if (rowsByHash.has(hash)) rows = [rowsByHash.get(hash)!, row];
     rowsByHash.set(hash, row);
   }
   const index = primaryOf(["name", "number"], rows);
-  for (const rowId of [1, 0, 1, 1, 0, 0])
-    expect(index.find(joinKey([rows[rowId]!.name, rows[rowId]!.number])!)).toBe(rowId);
+  for (const [rowId, { name, number }] of rows.entries())
+    for (const keyOf of [joinKey, compositeKeyOf]) expect(index.find(keyOf([name, number])!)).toBe(rowId);
 });

@@ -65,9 +65,25 @@ export class SegmentedColumn extends ReadOnlyColumn {
   }
 
   override text(slot: number): string | null {
+    const segment = this.#segmentOf(slot);
+    return segment.column!.text(slot - segment.start);
+  }
+
+  override prefetch(slot: number): number {
+    const segment = this.#segmentOf(slot);
+    return segment.column!.prefetch(slot - segment.start);
+  }
+
+  override prefetchHeap(slot: number): number {
+    const segment = this.#segmentOf(slot);
+    return segment.column!.prefetchHeap(slot - segment.start);
+  }
+
+  /** With its column. */
+  #segmentOf(slot: number): Segment {
     const segment = this.#segments[indexOf(this.#segments, slot)]!;
     segment.column ??= columnOver(this.type, segment.data);
-    return segment.column.text(slot - segment.start);
+    return segment;
   }
 
   override copy(size: number, capacity: number): Column {

@@ -88,10 +88,10 @@ export class RecordPacker {
 
   /** Returns the record that the log keeps in place of a new one. */
   add(record: UndoRecord): UndoRecord {
-    const { key, rowId, before, after, stamp } = record;
+    const { rowKey, rowId, before, after, stamp } = record;
     const bytes = estimatedHeapBytes(before) + estimatedHeapBytes(after);
     if (bytes < PACKED_BYTES_MIN) return record;
-    const large = new LargeRecord(key, rowId, before, after, stamp);
+    const large = new LargeRecord(rowKey, rowId, before, after, stamp);
     if (recent.bytes > UNPACKED_BYTES_MAX) RecordPacker.#packAll();
     if (this.#unpacked.push(large) > UNPACKED_RECORDS) this.#packOldest();
     this.#self ??= new WeakRef(this);

@@ -45,10 +45,11 @@ export function* piecesOf(records: readonly UndoRecord[], table: Table): Generat
   }
 }
 
-function write({ key, rowId, before, after }: UndoRecord, isFirst: boolean, entry: readonly number[]): void {
+function write(record: UndoRecord, isFirst: boolean, entry: readonly number[]): void {
+  const { rowKey, rowId, before, after } = record;
   const sides = (before === undefined ? 0 : Flag.before) | (after === undefined ? 0 : Flag.after);
-  writer.byte(sides | (key === null ? Flag.nullKey : 0) | (isFirst ? Flag.nextChange : 0));
-  if (sides === 0) writer.cell(key);
+  writer.byte(sides | (rowKey === null ? Flag.nullKey : 0) | (isFirst ? Flag.nextChange : 0));
+  if (sides === 0) writer.cell(record.key);
   else writer.varint(rowId);
   if (before !== undefined) encodeCells(writer, before);
   if (after === undefined) return;
@@ -112,7 +113,7 @@ export class PackedUndo {
         const rowId = reader.varint();
         const before: Cells | undefined = flags & Flag.before ? decodeCells(reader, columns) : undefined;
         const after: Cells | undefined = flags & Flag.after ? decodeCells(reader, columns) : undefined;
-        const key = flags & Flag.nullKey ? null : layout.keyOf(before ?? after!);
+        const key = flags & Flag.nullKey ? null : layout.rowKeyOf(before ?? after!);
         records.push(new UndoRecord(key, rowId, before, after, stamp!));
       }
       yield records;

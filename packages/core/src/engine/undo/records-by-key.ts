@@ -3,11 +3,11 @@
  * whose keys come and go rehashes often, and V8 links each old table to the next. Once one of them is in the
  * old generation, all later ones and their records survive the young collections.
  */
-import { isSameKey, type KeyValue } from "../../arrow/key-value.ts";
-import { hashOf } from "../indexes/hash-index.ts";
+import { isSameRowKey, type RowKey } from "../../row-codec/row-key.ts";
+import type { IndexLayout } from "../indexes/index-layout.ts";
 
 export interface KeyedRecord<R> {
-  readonly key: KeyValue | null;
+  readonly rowKey: RowKey | null;
   /** Only `RecordsByKey` uses these. */
   hash: number;
   nextInBucket: R | undefined;
@@ -21,16 +21,21 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
   #buckets: (R | undefined)[] = [];
   #bits = 0;
   #size = 0;
+  readonly #primary: IndexLayout;
 
-  get(key: KeyValue): R | undefined {
-    return this.#size === 0 ? undefined : this.#find(key, hashOf(key));
+  constructor(primary: IndexLayout) {
+    this.#primary = primary;
+  }
+
+  get(key: RowKey): R | undefined {
+    return this.#size === 0 ? undefined : this.#find(key, this.#primary.hashOf(key));
   }
 
   /** Returns the record that it replaces. */
   set(record: R): R | undefined {
     if (this.#size >= this.#buckets.length) this.#resize(Math.max(BITS_MIN, this.#bits + 1));
-    record.hash = hashOf(record.key!);
-    const old = this.#find(record.key!, record.hash);
+    record.hash = this.#primary.hashOf(record.rowKey!);
+    const old = this.#find(record.rowKey!, record.hash);
     if (old !== undefined) this.#unlink(old);
     this.#link(record);
     return old;
@@ -42,9 +47,9 @@ export class RecordsByKey<R extends KeyedRecord<R>> {
     if (this.#bits > BITS_MIN && 8 * this.#size < this.#buckets.length) this.#resize(this.#bits - 1);
   }
 
-  #find(key: KeyValue, hash: number): R | undefined {
+  #find(key: RowKey, hash: number): R | undefined {
     let record = this.#buckets[this.#bucketOf(hash)];
-    while (record !== undefined && (record.hash !== hash || !isSameKey(record.key, key)))
+    while (record !== undefined && (record.hash !== hash || !isSameRowKey(record.rowKey, key)))
       record = record.nextInBucket;
     return record;
   }

@@ -8,8 +8,9 @@
  * The records give the net difference from each open snapshot. Code that needs a state in between must also
  * ask `summaryAfter`, since rows that have come and gone may have no record (RW-19).
  */
-import type { KeyValue } from "../../arrow/key-value.ts";
+
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../../isolation/row-tracker.ts";
+import { keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
 import { type Cell, type Cells, estimatedHeapBytes } from "../cells/cell.ts";
 import { EntryList } from "../indexes/entry-list.ts";
@@ -51,7 +52,7 @@ const KIB_BITS = 10;
 /** A long log weighs one in so many new records. It is prime, since workloads repeat in short cycles. */
 const WEIGHED_EVERY = 31;
 /** Several times the rows that concurrent transactions usually change. */
-const ROW_GROUPS = 256;
+const ROW_GROUPS = 1024;
 
 export class UndoLog implements ExpiringLog {
   /** The timestamp of the newest record; 0 if there is none. */
@@ -63,7 +64,7 @@ export class UndoLog implements ExpiringLog {
   /** In commit order. Those before `#first` have expired. */
   #records: UndoRecord[] = [];
   #first = 0;
-  #newestByKey = new RecordsByKey<UndoRecord>();
+  #newestByKey: RecordsByKey<UndoRecord>;
   /** At least the timestamp of the newest record, for the rows whose ids have the same lowest bits. */
   #lastChanges: Float64Array | undefined = undefined;
   #prunedAt = PRUNED_RECORDS_MIN;
@@ -78,6 +79,7 @@ export class UndoLog implements ExpiringLog {
 
   constructor(indexes: readonly IndexLayout[]) {
     this.#indexes = indexes;
+    this.#newestByKey = new RecordsByKey(indexes[0]!);
   }
 
   get size(): number {
@@ -91,7 +93,7 @@ export class UndoLog implements ExpiringLog {
     this.lastChange = record.stamp.timestamp;
     this.#lastChanges ??= new Float64Array(ROW_GROUPS);
     this.#lastChanges[record.rowId & (ROW_GROUPS - 1)] = this.lastChange;
-    if (record.key === null) return;
+    if (record.rowKey === null) return;
     record.older = this.#newestByKey.set(record);
     if (record.older !== undefined) record.older.isNewest = false;
   }
@@ -120,7 +122,7 @@ export class UndoLog implements ExpiringLog {
       this.#summary.add(record);
     };
     this.#records = [];
-    this.#newestByKey = new RecordsByKey();
+    this.#newestByKey = new RecordsByKey(this.#indexes[0]!);
     const unweighed = this.#prunedAt;
     for (const record of prunedRecords(records, { ...open, indexes: this.#indexes, exactFrom, summarize })) {
       record.isNewest = true;
@@ -143,36 +145,36 @@ export class UndoLog implements ExpiringLog {
    *
    * @param absentKey limits the question to this row, which the snapshot does not have
    */
-  suspectsConflict(snapshot: number, absentKey?: KeyValue): boolean {
+  suspectsConflict(snapshot: number, absentKey?: RowKey): boolean {
     const summary = this.summaryAfter(snapshot);
-    if (summary === undefined || (absentKey !== undefined && !summary.mayHaveDeleted(absentKey)))
-      return false;
+    if (summary === undefined) return false;
+    if (absentKey !== undefined && !summary.mayHaveDeleted(this.#indexes[0]!.hashOf(absentKey))) return false;
     this.#exactCommits = Math.max(this.#exactCommits, 2 * (this.lastChange - snapshot));
     return true;
   }
 
-  /** False if an existing row certainly has no record after the snapshot. That saves reading its key. */
+  /** False if a row certainly has no record after the snapshot. That saves reading its key. */
   mayHaveChanged(rowId: number, snapshot: number): boolean {
     return this.lastChange > snapshot && this.#lastChanges![rowId & (ROW_GROUPS - 1)]! > snapshot;
   }
 
   /** The newest record of a row, if it is after the snapshot. */
-  newestAfter(key: KeyValue, snapshot: number): UndoRecord | undefined {
+  newestAfter(key: RowKey, snapshot: number): UndoRecord | undefined {
     if (this.lastChange <= snapshot) return undefined;
     const record = this.#newestByKey.get(key);
     return record !== undefined && record.stamp.timestamp > snapshot ? record : undefined;
   }
 
   /** The first record of a row after the snapshot. */
-  firstAfter(key: KeyValue, snapshot: number): UndoRecord | undefined {
+  firstAfter(key: RowKey, snapshot: number): UndoRecord | undefined {
     let record = this.newestAfter(key, snapshot);
     let known: SnapshotCache["firstRecords"] | undefined;
     for (let count = 0; record !== undefined && !record.isFirstAfter(snapshot); record = record.older) {
       if (++count !== UNCACHED_RECORDS_MAX) continue;
       known = this.#cacheOf(snapshot).firstRecords;
-      if (known.has(key)) return known.get(key);
+      if (known.has(keyValueOf(key))) return known.get(keyValueOf(key));
     }
-    known?.set(key, record!);
+    known?.set(keyValueOf(key), record!);
     return record;
   }
 
@@ -289,7 +291,7 @@ export class UndoLog implements ExpiringLog {
     for (; first < records.length && records[first]!.stamp.timestamp <= oldestSnapshot; first++) {
       const record = records[first]!;
       record.older = undefined;
-      if (record.isNewest && record.key !== null) this.#newestByKey.delete(record);
+      if (record.isNewest && record.rowKey !== null) this.#newestByKey.delete(record);
     }
     this.#first = first;
     if (first === records.length) this.#summary = undefined;

@@ -64,12 +64,12 @@ function prunedAfter(snapshot: number, records: readonly UndoRecord[], pruning: 
   };
 
   const merged: UndoRecord[] = [];
-  const newestByKey = new RecordsByKey<UndoRecord>();
+  const newestByKey = new RecordsByKey<UndoRecord>(indexes[0]!);
   for (const record of records) {
-    const older = record.key === null ? undefined : newestByKey.get(record.key);
+    const older = record.rowKey === null ? undefined : newestByKey.get(record.rowKey);
     if (older?.rowId === record.rowId && tryMerge(older, record)) continue;
     merged.push(record);
-    if (record.key !== null) newestByKey.set(record);
+    if (record.rowKey !== null) newestByKey.set(record);
   }
   // The first record has the state of the table that the snapshot sees.
   return merged.filter((record, i) => i === 0 || !tryDrop(record));

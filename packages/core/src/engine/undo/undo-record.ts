@@ -1,5 +1,7 @@
 /** What an undo log keeps of a commit and of each row that it has changed. */
+
 import type { KeyValue } from "../../arrow/key-value.ts";
+import { keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { OrderedValues } from "../../table/ordered-values.ts";
 import type { Cells } from "../cells/cell.ts";
 
@@ -34,7 +36,7 @@ export class CommitStamp {
 
 /** One change of one row. Deleting an absent row has a record without a row id, because it can conflict. */
 export class UndoRecord {
-  declare readonly key: KeyValue | null;
+  declare readonly rowKey: RowKey | null;
   declare rowId: number;
   /** The old cells that have changed, and those of all index entries. Undefined if the row was absent. */
   declare before: Cells | undefined;
@@ -48,13 +50,13 @@ export class UndoRecord {
   declare nextInBucket: UndoRecord | undefined;
 
   constructor(
-    key: KeyValue | null,
+    key: RowKey | null,
     rowId: number,
     before: Cells | undefined,
     after: Cells | undefined,
     stamp: CommitStamp,
   ) {
-    this.key = key;
+    this.rowKey = key;
     this.rowId = rowId;
     this.before = before;
     this.after = after;
@@ -63,6 +65,11 @@ export class UndoRecord {
     this.isNewest = true;
     this.hash = 0;
     this.nextInBucket = undefined;
+  }
+
+  /** `rowKey` as a primitive. */
+  get key(): KeyValue | null {
+    return keyValueOf(this.rowKey);
   }
 
   /** Whether an older record after the snapshot is known to have all columns of `before`. */

@@ -2,8 +2,6 @@
  * What remains of the undo records that no snapshot reads, once they are too many to keep for certification
  * (RW-19). It has a fixed size, and may report a change that did not happen, but misses none.
  */
-import type { KeyValue } from "../../arrow/key-value.ts";
-import { hashOf } from "../indexes/hash-index.ts";
 import type { UndoRecord } from "./undo-record.ts";
 
 /** With four bits for each of a million keys, these 2 MiB are wrong about one other key in 500. */
@@ -17,22 +15,23 @@ export class UndoSummary {
   /** A Bloom filter. */
   readonly #deletedKeys = new Int32Array(FILTER_BITS / 32);
 
-  add({ key, after, stamp: { timestamp, earliestOut } }: UndoRecord): void {
+  /** @param record one that `RecordsByKey` has hashed */
+  add({ rowKey, hash, after, stamp: { timestamp, earliestOut } }: UndoRecord): void {
     this.lastChange = Math.max(this.lastChange, timestamp);
     if (earliestOut !== 0) this.lastWithOutConflict = Math.max(this.lastWithOutConflict, timestamp);
-    if (key === null || after !== undefined) return;
-    for (const bit of bitsOf(key)) this.#deletedKeys[bit >>> 5]! |= 1 << (bit & 31);
+    if (rowKey === null || after !== undefined) return;
+    for (const bit of bitsOf(hash)) this.#deletedKeys[bit >>> 5]! |= 1 << (bit & 31);
   }
 
-  mayHaveDeleted(key: KeyValue): boolean {
-    return bitsOf(key).every((bit) => (this.#deletedKeys[bit >>> 5]! & (1 << (bit & 31))) !== 0);
+  mayHaveDeleted(hashOfKey: number): boolean {
+    return bitsOf(hashOfKey).every((bit) => (this.#deletedKeys[bit >>> 5]! & (1 << (bit & 31))) !== 0);
   }
 }
 
 /** An integer is its own hash, so each bit mixes it again. */
-function bitsOf(key: KeyValue): number[] {
+function bitsOf(hashOfKey: number): number[] {
   const bits: number[] = [];
-  for (let hash = hashOf(key); bits.length < BITS_PER_KEY; ) {
+  for (let hash = hashOfKey; bits.length < BITS_PER_KEY; ) {
     hash = Math.imul(hash + 1, 0x9e3779b1);
     hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
     hash ^= hash >>> 15;

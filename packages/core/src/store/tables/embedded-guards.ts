@@ -1,10 +1,9 @@
 import { ALL_ROWS, type IndexedTable, type TableGuards } from "../../access/table-guards.ts";
 import { haveSameText, openDeclared } from "../../access/table-store.ts";
-import type { KeyValue } from "../../arrow/key-value.ts";
 import type { Cells } from "../../engine/cells/cell.ts";
 import { selectRows } from "../../engine/range-scan.ts";
 import { Table } from "../../engine/table.ts";
-import { keyOf } from "../../engine/table-reader.ts";
+import { rowKeyOf } from "../../engine/table-reader.ts";
 import { TableReads } from "../../engine/table-reads.ts";
 import { definitionOf, type Value } from "../../engine/value.ts";
 import { CommitConflict, writeConflict } from "../../isolation/commit-conflict.ts";
@@ -12,6 +11,7 @@ import { appended, NONE } from "../../isolation/growing-list.ts";
 import type { Version } from "../../isolation/version-chain.ts";
 import { isPartitionKey } from "../../partition-key.ts";
 import { isSamePartitioning } from "../../row-codec/partitioning.ts";
+import type { RowKey } from "../../row-codec/row-key.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
 import { isGuarded, type TableDefinition } from "../../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../../table/index-range.ts";
@@ -32,7 +32,7 @@ interface Guard {
   /** Defined if the table must not be replaced either. */
   ranges: readonly IndexRange[] | undefined;
   /** Values that must still be in a unique index. */
-  parents: readonly { readonly index: string; readonly key: KeyValue }[];
+  parents: readonly { readonly index: string; readonly key: RowKey }[];
 }
 
 const SEARCHED_MAX = 8;
@@ -74,7 +74,7 @@ export class EmbeddedGuards implements TableGuards {
   hasParent(name: string, table: IndexedTable, index: number, cells: Cells): boolean {
     const open = this.#open(name, table);
     const layout = table.indexes[index]!;
-    const key = layout.keyOf(cells)!;
+    const key = layout.rowKeyOf(cells)!;
     const isAsCommitted = open.buffer === undefined && open.table.log.lastChange <= open.snapshot;
     if (!isAsCommitted || open.table.indexes[index]!.find(key) < 0) {
       const query = layout.lookupOf(cells, cells)!;
@@ -82,7 +82,7 @@ export class EmbeddedGuards implements TableGuards {
       // Only an absence is an ordinary read, on which the program may base a decision.
       if (found === undefined) return open.select(index, query, true).length > 0;
       // The write of a row conflicts with its deletion.
-      if (open.buffer?.find(keyOf(open.table, found)!) !== undefined) return true;
+      if (open.buffer?.find(rowKeyOf(open.table, found)!) !== undefined) return true;
     }
     const guard = this.#guardOf(name);
     if (open.table !== this.#state.visible(name)?.value) this.guardRange(name, ALL_ROWS);

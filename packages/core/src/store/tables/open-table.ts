@@ -9,13 +9,12 @@
 import type { Schema } from "apache-arrow";
 import type { TableAccess } from "../../access/table-access.ts";
 import { emptyBatchOf } from "../../arrow/batch-of-columns.ts";
-import type { KeyValue } from "../../arrow/key-value.ts";
 import { type HiddenRuns, hiddenRunsIn } from "../../engine/hidden-runs.ts";
 import type { RowIndex } from "../../engine/indexes/row-index.ts";
 import { countRows, selectRows } from "../../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../../engine/row-buffer.ts";
 import { isTableBy, Table } from "../../engine/table.ts";
-import { completeRow, entryOf, type Found, keyOf, type TableReader } from "../../engine/table-reader.ts";
+import { completeRow, entryOf, type Found, rowKeyOf, type TableReader } from "../../engine/table-reader.ts";
 import { TableReads } from "../../engine/table-reads.ts";
 import { tableBy, type Value } from "../../engine/value.ts";
 import { appended } from "../../isolation/growing-list.ts";
@@ -23,6 +22,7 @@ import type { DeferredRead } from "../../isolation/open-transactions.ts";
 import type { Version } from "../../isolation/version-chain.ts";
 import { WriteEntry } from "../../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../../row-codec/composite-key.ts";
+import { isSameRowKey, keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { SomeRowType } from "../../row-codec/row-type.ts";
 import { keyMismatch } from "../../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../../table/index-range.ts";
@@ -60,8 +60,9 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   declare private entry: Entry | undefined;
   /** Null until the first read. */
   declare private reads: TableReads | undefined | null;
-  /** The key of the first read, if that was deferred. */
-  declare private deferredKey: KeyValue | undefined;
+  /** The first read, if that was deferred: its key, and the id of its row or -1. */
+  declare private deferredKey: RowKey | undefined;
+  declare private deferredRowId: number;
   declare private revision: number;
   /** The changes by another key that `table` includes. Their handle adds to them without a new entry. */
   declare private included: { readonly buffer: RowBuffer; readonly revision: number } | undefined;
@@ -84,6 +85,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     this.entry = entry;
     this.reads = null;
     this.deferredKey = undefined;
+    this.deferredRowId = -1;
     this.revision = state.writes.revision;
     this.included = undefined;
   }
@@ -150,7 +152,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 
   /** Whether the value has this key, or gets it by the changes. Deleting absent rows gives it none. */
   get hasKey(): boolean {
-    const hasEffect = ({ key, cells }: PendingRow) =>
+    const hasEffect = ({ rowKey: key, cells }: PendingRow) =>
       cells !== undefined || (key !== null && this.table.rowIdAt(key, this.snapshot) >= 0);
     return isTableBy(this.below, this.keyColumn) || this.buffer?.rows.findLast(hasEffect) !== undefined;
   }
@@ -193,14 +195,20 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (entry !== undefined && kind !== "ensure") entry.isReadBack = true;
   }
 
-  find(key: KeyValue, isLookup = false): Found | undefined {
+  find(key: RowKey, isLookup = false): Found | undefined {
     const own = this.buffer?.find(key);
     if (own !== undefined) return this.readBack(key, own);
-    this.noteKey(key, isLookup);
-    return this.table.rowAt(key, this.snapshot);
+    let found: Found | undefined;
+    try {
+      found = this.table.rowAt(key, this.snapshot);
+    } finally {
+      // The error for a value that repeats a key depends on the read too.
+      this.noteRow(key, typeof found === "number" ? found : -1, isLookup);
+    }
+    return found;
   }
 
-  mayHave(key: KeyValue): boolean {
+  mayHave(key: RowKey): boolean {
     const own = this.buffer?.find(key);
     try {
       return (own === undefined ? this.table.rowAt(key, this.snapshot) : own.cells) !== undefined;
@@ -210,10 +218,10 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     }
   }
 
-  private readBack(key: KeyValue, own: PendingRow): Found | undefined {
+  private readBack(key: RowKey, own: PendingRow): Found | undefined {
     own.isReadBack = true;
     // A row that lacks cells takes them from the committed row.
-    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteKey(key, true);
+    if (this.version === undefined || own.cells?.includes(undefined) === true) this.noteRow(key, -1, true);
     return own.cells && completeRow(this, own);
   }
 
@@ -241,11 +249,11 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     for (let i = 0; i < found.length; i++) {
       // The transaction's own rows are never given by their ids.
       if (!isReadCommitted && typeof found[i] === "number") continue;
-      const key = keyOf(table, found[i]!);
+      const key = rowKeyOf(table, found[i]!);
       const own = key === null ? undefined : buffer?.find(key);
       if (own !== undefined) own.isReadBack = true;
       // A later write of the row is based on this read (RW-11).
-      else if (isReadCommitted && key !== null) this.noteKey(key, isLookup);
+      else if (isReadCommitted && key !== null) this.noteRow(key, -1, isLookup);
     }
   }
 
@@ -398,29 +406,35 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (this.version === undefined) this.reads = null;
   }
 
-  private noteKey(key: KeyValue, isLookup: boolean): void {
+  /** @param rowId -1 unless the table holds the row as it was read */
+  private noteRow(key: RowKey, rowId: number, isLookup: boolean): void {
     const { active } = this.state;
-    if (this.deferredKey === key) return;
+    if (rowId >= 0 ? this.deferredRowId === rowId : isSameRowKey(this.deferredKey, key)) return;
     const isFirst = active.deferredRead === undefined && active.recordedRowReads === undefined;
     if (isFirst && this.version !== undefined && active.isTracked && !active.isReadCommitted) {
       this.deferredKey = key;
+      this.deferredRowId = rowId;
       active.deferredRead = this;
-    } else this.recordKey(key, isLookup);
+    } else this.recordRow(key, rowId, isLookup);
   }
 
   toRowReads(): TableReads {
     const reads = new TableReads(this.table, this.version!, this.snapshot, undefined);
-    reads.addKey(this.deferredKey!);
+    if (this.deferredRowId >= 0) reads.addRowId(this.deferredRowId);
+    else reads.addKey(this.deferredKey!);
     this.reads = reads;
     return reads;
   }
 
-  private recordKey(key: KeyValue, isLookup: boolean): void {
-    this.noteRead()?.addKey(key);
+  private recordRow(key: RowKey, rowId: number, isLookup: boolean): void {
+    const reads = this.noteRead();
+    // A row that has come since the transaction's snapshot may go without leaving its id in the log (RW-19).
+    if (rowId < 0 || this.state.active.isReadCommitted) reads?.addKey(key);
+    else reads?.addRowId(rowId);
     if (!this.needsReadTimes) return;
     const { state, table, keyColumn } = this;
     const mayBeOwn = this.version === undefined && this.below !== state.visible(table.name)?.value;
-    noteRowRead(state, table.name, keyColumn, key, isLookup || mayBeOwn);
+    noteRowRead(state, table.name, keyColumn, keyValueOf(key), isLookup || mayBeOwn);
   }
 
   /** As for keys, a second write of a row replaces the same commits as the first, if the row was read. */
