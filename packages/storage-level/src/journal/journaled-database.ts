@@ -133,8 +133,8 @@ export class JournaledDatabase implements LevelDatabase {
   }
 
   /**
-   * Closes both. It empties a long journal first, which takes a fraction of the time of its replay. An error in
-   * that does not matter, because the journal then keeps its records.
+   * Closes both. It empties a long journal first, which takes a fraction of the time of its replay. An error
+   * in that does not matter, because the journal then keeps its records.
    */
   async close(): Promise<void> {
     if (this.#unfinished === 0 && this.#journaledBytes >= EMPTIED_BYTES_MIN)
