@@ -146,6 +146,7 @@ test.each<[string, (rowId: number) => SortValue]>([
   ["scattered fractions", (rowId) => Math.imul(rowId, 0x9e3779b1) / 100],
   ["customers", (rowId) => (rowId * 7919) % 2000],
   ["order numbers", (rowId) => `ORD-10${100_000 + ((rowId * 7919) % 900_000)}`],
+  ["names with a long stem", (rowId) => `customer-number-${(rowId * 7919) % 90_000}`],
   ["short codes", (rowId) => (1296 + ((rowId * 7919) % 2000)).toString(36)],
   ["states", (rowId) => ["open", "paid", null][rowId % 3] ?? null],
 ])("a tree of %s compares few rows, and takes under 22 bytes for each", (_, firstOf) => {

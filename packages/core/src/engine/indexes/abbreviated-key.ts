@@ -142,8 +142,8 @@ const SAME_FIRST_MAX = 2 ** 29;
 
 /**
  * The distances are 32-bit floats, so any of them fits. If the first is zero, the key has 30 bits of the
- * second. Otherwise it has the upper half of each. Of all first prefixes that round alike, only the one that
- * loses nothing is ordered by the second.
+ * second. Otherwise it has the upper half of the first. Of all first prefixes that share that half, the one
+ * that loses nothing is ordered by 15 bits of the second, and the others by 15 more of their own.
  *
  * @param bases has the prefixes of the nearby entry at `at`
  */
@@ -155,11 +155,15 @@ export function abbreviate({ first, second }: Prefixes, bases: Float64Array, at:
   const secondBits = sortableBits(words[1]!);
   if (first === base) return secondBits >> 2;
   floats[0] = first - base;
-  let key = sortableBits(words[0]!) & ~LOW_HALF;
+  const firstBits = sortableBits(words[0]!);
+  const finer = (firstBits & LOW_HALF) >> 1;
+  let key = firstBits & ~LOW_HALF;
   words[0]! &= ~LOW_HALF;
   const exact = base + floats[0];
-  if (first === exact) key |= (secondBits >> 16) + 0x8000;
-  else if (first > exact) key |= LOW_HALF;
+  // The exact one is nearest to the base.
+  if (first === exact) key |= (secondBits >> 17) + (first > base ? 0x4000 : 0xc000);
+  else if (first > exact) key |= first > base ? 0x8000 | finer : LOW_HALF;
+  else if (first < base) key |= finer;
   return first > base ? Math.max(key, SAME_FIRST_MAX) : Math.min(key, -SAME_FIRST_MAX);
 }
 
