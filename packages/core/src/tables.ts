@@ -79,7 +79,7 @@ export {
   withCount,
 } from "./row-codec/partitioning.ts";
 export { haveSameValues } from "./row-codec/recode.ts";
-export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
+export { type CompositeKey, keyValueOf, type RowKey } from "./row-codec/row-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   columnsOfCondition,
