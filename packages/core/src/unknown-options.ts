@@ -3,11 +3,20 @@ import { KhonsuError } from "./errors.ts";
 
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options */
 export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
-  const isObject = isOptions(options, known);
-  const unknown = isObject ? unknownIn(options, known) : undefined;
-  if (isObject && unknown === undefined) return;
-  const found = isObject ? `has no option ${JSON.stringify(unknown)}` : "takes an object of options";
-  throw new KhonsuError("KHONSU_INVALID_OPTION", `${method} ${found}. Its options are ${known.join(", ")}`);
+  if (!isOptions(options, known)) throw refusal(`${method} takes an object of options`, known);
+  for (const name in options)
+    if (!isAmong(name, known) && Object.hasOwn(options, name))
+      throw refusal(`${method} has no option ${JSON.stringify(name)}`, known);
+}
+
+/** V8 inlines this loop, but not `includes`, whose call costs a tenth of the lookup of a row. */
+function isAmong(name: string, known: readonly string[]): boolean {
+  for (let i = 0; i < known.length; i++) if (known[i] === name) return true;
+  return false;
+}
+
+function refusal(problem: string, known: readonly string[]): KhonsuError {
+  return new KhonsuError("KHONSU_INVALID_OPTION", `${problem}. Its options are ${known.join(", ")}`);
 }
 
 /**
@@ -23,11 +32,6 @@ export function isOptions(value: unknown, known: readonly string[]): value is ob
   return (
     prototype === null || Object.getPrototypeOf(prototype) === null || known.some((name) => name in value)
   );
-}
-
-function unknownIn(options: object, known: readonly string[]): string | undefined {
-  for (const name in options) if (!known.includes(name) && Object.hasOwn(options, name)) return name;
-  return undefined;
 }
 
 const warned = new Set<string>();

@@ -18,6 +18,8 @@ export interface CellConverter {
   readonly isInt32: boolean;
   /** @param table its key, for messages */
   toCell(value: unknown, table: string): Cell;
+  /** The direct conversion alone. It returns undefined for null, and for a value that needs the codec. */
+  readonly toDirectCell: Direct["toCell"];
   toValue(cell: Cell): unknown;
   readonly access: ColumnAccess;
 }
@@ -69,6 +71,9 @@ export function converterOf(type: SomeRowType, number: number, stored: Field | u
   const converter = {
     isInt32: isPlain && direct === INT32,
     toCell,
+    toDirectCell: isPlain
+      ? direct.toCell
+      : (value: unknown) => direct.toCell(type.storedValue(number, value)),
     toValue: isTime ? toTime : toValue,
     access,
   };
@@ -78,25 +83,13 @@ export function converterOf(type: SomeRowType, number: number, stored: Field | u
     : converter;
 }
 
-/** The direct conversion alone. It returns undefined for null, and for a value that needs the codec. */
-export function directCellOf(type: SomeRowType, number: number): Direct["toCell"] {
-  const field = type.schema.fields[number]!;
-  const columnType = type.columnTypes[number];
-  const values = DataType.isDictionary(field.type) ? field.type.dictionary : field.type;
-  if (isDecimalText(columnType)) {
-    const { precision, scale } = values as Decimal;
-    return (value) => cellOfDecimal(value, precision, scale);
-  }
-  const { toCell } = directOf(values, columnType !== undefined);
-  return columnType === undefined ? toCell : (value) => toCell(type.storedValue(number, value));
-}
-
 function withShortDecimals(general: CellConverter, { precision, scale }: Decimal): CellConverter {
   const toValue = (cell: Cell) =>
     (cell === null ? undefined : decimalOfCell(cell as string, scale)) ?? general.toValue(cell);
   return {
     isInt32: false,
     toCell: (value, table) => cellOfDecimal(value, precision, scale) ?? general.toCell(value, table),
+    toDirectCell: (value) => cellOfDecimal(value, precision, scale),
     toValue,
     access: "get",
   };
