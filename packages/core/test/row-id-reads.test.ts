@@ -59,6 +59,19 @@ describe.each(CHANGES)("%s", (_, change) => {
   });
 });
 
+test.each(["00", "-0", "-"])("deleting the text %j spares the integer 0 of a newer table", async (hall) => {
+  const Named = rowType({ hall: new Utf8(), seat: new Int32() }, { key: ["hall", "seat"] });
+  const row = { hall: 0, seat: 1, guest: 7 };
+  await using db = await Khonsu.open();
+  await db.transact((tx) => tx.table("seats", Named).insert({ hall, seat: 1 }));
+  const late = db.begin({ isolation: "repeatable-read", onConflict: "replace" });
+  late.table("seats", Named).delete([hall, 1]);
+  await db.transact((tx) => tx.delete("seats"));
+  await db.transact((tx) => seats(tx).insert(row));
+  await late.commit();
+  expect(await db.transact((tx) => seats(tx).get([0, 1]))).toEqual(row);
+});
+
 test("a large buffer finds its rows after a rollback to a savepoint", async () => {
   await using db = await withSeats(0);
   await db.transact((tx) => {

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { joinKey, splitKey } from "./composite-key.ts";
 import {
+  CompositeKey,
   compositeKeyOf,
   hashOf,
   hashOfPart,
@@ -37,8 +38,8 @@ test("a composite key, its text and the texts of its parts are one key with one 
 });
 
 test("keys with one hash and other parts differ", () => {
-  const [a, b] = [compositeKeyOf(["7", 1])!, compositeKeyOf(["007", 1])!];
-  expect(a.hash).toBe(b.hash);
+  const a = compositeKeyOf(["7", 1])!;
+  const b = new CompositeKey(["007", 1], a.hash);
   expect([isSameRowKey(a, b), isSameRowKey(a, b.text), isSameRowKey(a.text, b)]).toEqual([
     false,
     false,

@@ -145,10 +145,17 @@ function hashOfInteger(part: number): number {
 }
 
 function hashOfPartText(text: string, from: number, to: number): number {
-  if (to === from || to - from > INTEGER_LENGTH_MAX) return hashOfTextPart(hashOfChars(text, from, to));
-  const isNegative = charCodeAt.call(text, from) === MINUS;
+  const isNegative = to > from && charCodeAt.call(text, from) === MINUS;
+  const start = isNegative ? from + 1 : from;
+  // "007" and "-0" are other keys than 7 and 0, which an index of integers finds by their hashes alone.
+  if (
+    start === to ||
+    to - from > INTEGER_LENGTH_MAX ||
+    (to - from > 1 && charCodeAt.call(text, start) === ZERO)
+  )
+    return hashOfTextPart(hashOfChars(text, from, to));
   let value = 0;
-  for (let at = isNegative ? from + 1 : from; at < to; at++) {
+  for (let at = start; at < to; at++) {
     const digit = charCodeAt.call(text, at) - ZERO;
     if (digit < 0 || digit > 9) return hashOfTextPart(hashOfChars(text, from, to));
     value = 10 * value + digit;
