@@ -39,7 +39,7 @@ class DictionaryColumn extends Column {
     for (let slot = 0; slot < size; slot++) indices[slot] = Math.max(0, own[slot]! - 1);
     this.validity = undefined;
     for (let slot = own.indexOf(0); slot >= 0 && slot < size; slot++) this.setNull(slot, own[slot] === 0);
-    const { nulls, bitmap } = this.arrowValidity(size);
+    const { nulls, bitmap } = this.arrowValidity(0, size);
     const [type, values] = dictionaryOf(this.type.type as Dictionary, this.#values.slice(1));
     return build(type, size, nulls, { values: indices, bitmap }, { dictionary: new Vector([values]) });
   }
