@@ -158,8 +158,6 @@ export class RowBuffer implements KeyedRows {
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */
   declare private laterWrites: PendingRow[] | undefined;
-  /** Has at least the `filterBitsOf` each row, which saves most searches for an absent one. */
-  declare private filter: number;
   /** The positions of the rows. */
   declare private byKey: HashIndex | undefined;
 
@@ -181,7 +179,6 @@ export class RowBuffer implements KeyedRows {
     this.rowTypes = NONE;
     this.entries = undefined;
     this.laterWrites = undefined;
-    this.filter = first === undefined ? 0 : filterBitsOf(first.rowKey);
     this.byKey = undefined;
     if (first !== undefined && first.origin === "insert") this.countInsert(first);
   }
@@ -204,10 +201,6 @@ export class RowBuffer implements KeyedRows {
   }
 
   find(key: RowKey): PendingRow | undefined {
-    return (this.filter & filterBitsOf(key)) === 0 ? undefined : this.search(key);
-  }
-
-  private search(key: RowKey): PendingRow | undefined {
     const { rows } = this;
     if (rows.length > SEARCHED_MAX) return this.findByHash(key);
     for (let i = 0; i < rows.length; i++) {
@@ -237,7 +230,6 @@ export class RowBuffer implements KeyedRows {
     if (earlier === undefined) {
       row.position = rows.length;
       this.rows = appended(rows, row);
-      this.filter |= filterBitsOf(row.rowKey);
       if (row.rowKey !== null) this.byKey?.add(this.hashOf(row), row.position);
     } else {
       follow(row, earlier, this.schema);
@@ -257,7 +249,6 @@ export class RowBuffer implements KeyedRows {
   fill(rows: readonly PendingRow[]): void {
     for (let i = 0; i < rows.length; i++) rows[i]!.position = i;
     this.rows = rows;
-    this.filter = -1;
     this.revision++;
   }
 
@@ -341,12 +332,6 @@ export class RowBuffer implements KeyedRows {
     for (const row of this.rows) if (row.rowKey !== null) byKey.add(this.hashOf(row), row.position);
     return byKey;
   }
-}
-
-/** One bit of the hash, if that costs nothing. Any other key may equal each one. */
-function filterBitsOf(key: RowKey | null): number {
-  if (typeof key === "number") return 1 << key;
-  return typeof key === "object" && key !== null ? 1 << key.hash : -1;
 }
 
 function follow(row: PendingRow, earlier: PendingRow, schema: Schema): void {
