@@ -72,7 +72,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tb-10-texts-without-stem-mixed",
-    trial: inCore("test/engine-indexes.slow.test.ts", "sorted array"),
+    trial: inCore("src/engine/indexes/abbreviated-key.test.ts"),
     description: "Texts without the stem sort among those that have it.",
     file: source("engine/indexes/abbreviated-key.ts"),
     search: "(text < stem ? -TEXT_PREFIXES : TEXT_PREFIXES)",
