@@ -50,10 +50,11 @@ describe.each(CHANGES)("%s", (_, change) => {
 
   test("wakes a transaction that waits for the row", async () => {
     await using db = await withSeats(4);
-    const waiting = db.transact((tx) => {
+    const readChanged = (tx: Transaction) => {
       const guests = [0, 1, 2].map((seat) => seats(tx).get([1, seat])?.guest);
       return guests.every((guest) => guest === 0) ? tx.retry() : guests.slice(0, 2);
-    });
+    };
+    const waiting = db.transact(readChanged, { signal: AbortSignal.timeout(10_000) });
     await db.transact((tx) => change(tx, 2));
     expect(await waiting).toEqual([0, 0]);
   });
@@ -70,6 +71,24 @@ test.each(["00", "-0", "-"])("deleting the text %j spares the integer 0 of a new
   await db.transact((tx) => seats(tx).insert(row));
   await late.commit();
   expect(await db.transact((tx) => seats(tx).get([0, 1]))).toEqual(row);
+});
+
+test.each([
+  [1, "KHONSU_SERIALIZATION_FAILURE"],
+  [2, undefined],
+])("after a committed read of the absent seat 1, the insert of seat %i gives %s", async (seat, expected) => {
+  await using db = await withSeats(1);
+  const [reader, writer] = [db.begin(), db.begin()];
+  seats(reader).get([1, 1]);
+  seats(reader).update([1, 0], { guest: 2 });
+  seats(writer).get([1, 0]);
+  seats(writer).insert({ hall: 1, seat, guest: 1 });
+  await reader.commit();
+  const outcome = await writer.commit().then(
+    () => undefined,
+    ({ code }) => code,
+  );
+  expect(outcome).toBe(expected);
 });
 
 test("a large buffer finds its rows after a rollback to a savepoint", async () => {

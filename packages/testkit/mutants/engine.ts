@@ -224,8 +224,8 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "rw-7-pivot-overlooks-keys",
-    trial: inCore("test/keyed-table.test.ts"),
-    description: "A pivot overlooks a committed read of a row that it writes.",
+    trial: inCore("test/row-id-reads.test.ts", "absent seat"),
+    description: "A pivot overlooks a committed read of an absent row that it inserts.",
     file: source("engine/row-buffer.ts"),
     search: "this.keys.has(key) &&",
     replace: "this.keys.size < 0 &&",
