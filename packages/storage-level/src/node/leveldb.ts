@@ -8,8 +8,11 @@ import type { BatchOperation } from "../write-batch.ts";
 
 export type OpenLevel = ClassicLevel<Uint8Array, Uint8Array>;
 
-/** How many bytes an iterator reads ahead while it scans the whole database. */
-const READ_AHEAD_BYTES = 2 ** 20;
+/**
+ * How many bytes an iterator reads ahead while it scans the whole database. More would be no faster, and
+ * would stay resident: `malloc` keeps the memory for them in each thread of the pool.
+ */
+const READ_AHEAD_BYTES = 2 ** 17;
 const READ_AHEAD_ENTRIES = 4096;
 
 /**
