@@ -4,6 +4,7 @@
  * read. The entry point is not meant for applications, and may change in any release.
  */
 
+export { type Flow, run as runFlow, wait } from "./access/flow.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./access/heap-use.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./access/own-difference.ts";
 export { LOOKUPS_MAX, type TableAccess } from "./access/table-access.ts";
@@ -16,13 +17,16 @@ export {
   type TableSummary,
 } from "./access/table-listing.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
-export { openDeclared, type TableStore } from "./access/table-store.ts";
+export { isDeclaredAs, openDeclared, type TableStore } from "./access/table-store.ts";
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
-export { cellOfText } from "./engine/cells/cell.ts";
-export { sqlDefaultColumn, sqlDefaultPositions } from "./engine/sql-defaults.ts";
+export { bytesOfCell, type Cell, cellOfText, isSameCell, textOfCell } from "./engine/cells/cell.ts";
+export { cellsOfRow, cellTypeOf } from "./engine/cells/cell-types.ts";
+export { decimalOfCell } from "./engine/cells/decimal-text.ts";
+export type { CellStorage, CellType } from "./engine/cells/flat-cells.ts";
+export { sqlDefaultColumn, sqlDefaultOf, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export { checkTableKey } from "./key.ts";
 export {
@@ -39,7 +43,9 @@ export {
 export { keysToRead } from "./partitions/partition-keys.ts";
 export { joinPartitions, listWithPartitions } from "./partitions/partitioned-values.ts";
 export { writeRows } from "./partitions/write-rows.ts";
-export { type BatchAccess, BatchTable, eachKey, type FindRows, keyIndexOf } from "./row-api/batch-table.ts";
+export type { BatchAccess, FindRows } from "./row-api/batch-access.ts";
+export { BatchTable, eachKey, keyIndexOf } from "./row-api/batch-table.ts";
+export { CellTable } from "./row-api/cell-table.ts";
 export { checkRow, type HandleStore } from "./row-api/keyed-table.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export {
@@ -97,6 +103,7 @@ export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
 export { LargestValues } from "./rules/largest-values.ts";
 export { needsRules } from "./rules/needs-rules.ts";
 export { CheckedBatches } from "./rules/references.ts";
+export type { RowEdit } from "./rules/row-writes.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
 export { carryMarks, restoreMarks } from "./rules/sequence-marks.ts";
 export { Sequences } from "./rules/sequences.ts";
@@ -124,6 +131,8 @@ export {
   type TableDefinition,
 } from "./table/definition.ts";
 export {
+  type Bound,
+  compareBounds,
   decodeQuery,
   encodeQuery,
   FIRST,
@@ -140,6 +149,7 @@ export {
   type PartitionFilter,
   PartitionLayout,
 } from "./table/partition-layout.ts";
+export { compareValues, type SortValue } from "./table/sort-value.ts";
 export { finish, type Steps } from "./table/steps.ts";
 export { storedDefinition } from "./table/stored-names.ts";
 export {

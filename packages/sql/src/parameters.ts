@@ -7,6 +7,7 @@ import {
   Decimal,
   Field,
   List,
+  Null,
   type RecordBatch,
   Schema,
   Struct,
@@ -16,10 +17,8 @@ import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
 import { SqlError } from "./sql-error.ts";
-import type { Constant } from "./text/constants.ts";
 import { digitsOf, isWideNumeric, NUMERIC_SCALE } from "./values/exact-numeric.ts";
-import { isBytes, isText, type Scalar } from "./values/scalar.ts";
-import { scalarAt } from "./values/scalar-column.ts";
+import { isBytes, isText } from "./values/scalar.ts";
 import { logicalTypeOf } from "./values/sql-type.ts";
 
 export type Parameter =
@@ -64,22 +63,9 @@ export function parameterRow(use: ParameterUse, given: Parameters = []): RecordB
   }
 }
 
-/**
- * @param schema the parameters of the statement
- * @returns undefined for a value that only the engine handles
- */
-export function resolveConstant(
-  constant: Constant,
-  schema: Schema,
-  values: RecordBatch | undefined,
-  row: number,
-): Scalar | null | undefined {
-  if ("literal" in constant) return constant.literal;
-  const data = values?.data.children[schema.fields.findIndex(({ name }) => name === constant.parameter)];
-  return data && scalarAt(data, row);
-}
-
-function valuesOf(fields: readonly Field[], given: Parameters): readonly Parameter[] {
+/** In the order of the fields. @throws SqlError `KHONSU_SQL_INVALID` unless there is one for each */
+export function valuesOf(fields: readonly Field[], given: Parameters = []): readonly Parameter[] {
+  if (isList(given) && given.length === fields.length) return given;
   const names = fields.map(({ name }) => name);
   const all: ReadonlyMap<string, Parameter> = new Map(
     isList(given) ? given.map((value, i) => [names[i] ?? `${i + 1}`, value] as const) : Object.entries(given),
@@ -104,7 +90,11 @@ function columnFor({ untyped, stored }: ParameterUse, field: Field, value: Param
       if (!(error instanceof CellError) || (stored.includes(name) && canRound(type, value))) throw error;
     }
   }
-  return buildColumn(new Field(name, ownType([value]), true), values);
+  // As text, the items of an empty list could not be compared with a number.
+  const own = itemsOf(value)?.every((item) => item === null)
+    ? new List(new Field("item", new Null(), true))
+    : ownType([value]);
+  return buildColumn(new Field(name, own, true), values);
 }
 
 /** Whether the plain form of a value means the same in the type of the field. */

@@ -3,12 +3,11 @@
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { untilAborted } from "@khonsu/core/internal";
 import { type IngestTarget, ingest } from "./change/ingest.ts";
-import { type Parameters, parameterRow } from "./parameters.ts";
+import type { Parameters } from "./parameters.ts";
 import type { EngineHost } from "./query/engine-host.ts";
-import { openQuery, type SnapshotResult } from "./query/open-query.ts";
-import type { Plan } from "./query/plan.ts";
-import { expectPartition } from "./query/pruning.ts";
-import { SqlError } from "./sql-error.ts";
+import { GivenValues } from "./query/given.ts";
+import type { SnapshotResult } from "./query/open-query.ts";
+import { type RunRequest, StatementRunner } from "./runner.ts";
 import { SqlStatement } from "./statement.ts";
 import { foreignKeysOf, listTables, primaryKeyOf, type SqlForeignKey } from "./tables/catalog.ts";
 import { visibleFields } from "./tables/hidden-key.ts";
@@ -16,7 +15,6 @@ import { withCatalog } from "./tables/listing.ts";
 import { mapInSlices } from "./tables/many-keys.ts";
 import { nameOf } from "./tables/names.ts";
 import { KEY_NAME, keyNameOf } from "./tables/rule-text.ts";
-import type { Snapshot } from "./tables/snapshot.ts";
 import { inCallback, inOrder } from "./transaction/statement-order.ts";
 import { SqlTransaction } from "./transaction/transaction.ts";
 import type { SqlCall, Work } from "./transaction/work.ts";
@@ -48,12 +46,12 @@ export interface ExecuteCall extends SqlCall {
 }
 
 export class SqlSession {
-  readonly #host: EngineHost;
+  readonly #runner: StatementRunner;
   readonly #work: Work;
 
   /** @internal */
   constructor(host: EngineHost, work: Work) {
-    this.#host = host;
+    this.#runner = new StatementRunner(host, work);
     this.#work = work;
   }
 
@@ -63,9 +61,7 @@ export class SqlSession {
   }
 
   async #prepare(text: string, call: SqlCall): Promise<SqlStatement> {
-    const { plans } = await this.#host.get();
-    const plan = await this.#work.read(call, (snapshot) => plans.get(snapshot, text, call.signal));
-    return new SqlStatement(this.#host, this.#work, plan);
+    return new SqlStatement(this.#runner, await this.#runner.plan(text, call));
   }
 
   /**
@@ -82,22 +78,25 @@ export class SqlSession {
     parameters: Parameters | undefined,
     call: ExecuteCall,
   ): Promise<ExecuteResult> {
-    const running = await this.#host.get();
-    const { plan, result } = await openQuery(
-      running,
-      this.#work,
-      { ...call, keepsTimeUnits: this.#work.keepsTimeUnits },
-      (snapshot) =>
-        running.plans.get(snapshot, text, call.signal, (plan) => expectWith(snapshot, plan, parameters)),
-      (plan) => parameterRow(plan, parameters),
-    );
-    if (result !== undefined) return { rows: result };
+    const runner = this.#runner;
+    const known = runner.host.plans.find(text);
+    let request: RunRequest = {
+      text,
+      known,
+      isPrepared: false,
+      given: new GivenValues(parameters),
+      signal: call.signal,
+    };
+    // No transaction should be open while the engine starts.
+    if (known === undefined) await runner.host.get();
+    if (known === undefined || known.kind === "query") {
+      const { plan, result } = await runner.query(request, call);
+      if (result !== undefined) return { rows: result };
+      request = { ...request, known: plan, isPrepared: true };
+    }
     if (call.beforeChange !== undefined) await inCallback(call, call.beforeChange.bind(call));
-    const statement = new SqlStatement(this.#host, this.#work, plan);
-    const row = parameterRow(plan, parameters);
-    return statement.hasRows
-      ? { rows: await statement.run(row, call) }
-      : { changed: await statement.change(row, call) };
+    const { count, rows } = await runner.change(request, call);
+    return rows === undefined ? { changed: count } : { rows };
   }
 
   /** The transaction takes its snapshot at its first statement. */
@@ -143,13 +142,4 @@ export class SqlSession {
   }
 
   async close(): Promise<void> {}
-}
-
-/** `expectPartition` for a plan that may be outdated, and so may not fit the parameters. */
-function expectWith(snapshot: Snapshot, plan: Plan, parameters: Parameters | undefined): void {
-  try {
-    expectPartition(snapshot, plan, () => parameterRow(plan, parameters));
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error;
-  }
 }

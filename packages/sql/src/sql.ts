@@ -2,14 +2,17 @@
 
 import type { LiveOptions, TransactionContext } from "@khonsu/core";
 import { Field, Int64, makeData, type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
-import { uncheckedBatch } from "@khonsu/core/internal";
+import { memoize, uncheckedBatch } from "@khonsu/core/internal";
+import { cellsOfRow } from "@khonsu/core/tables";
 import { SqlDatabase } from "./database.ts";
+import { DirectResult } from "./direct/direct-result.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import type { Parameters } from "./parameters.ts";
 import type { SqlSession } from "./session.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlStatement } from "./statement.ts";
 import type { SqlStore } from "./store.ts";
+import { objectReader } from "./values/plain-value.ts";
 
 export interface SqlOptions {
   readonly signal?: AbortSignal | undefined;
@@ -21,13 +24,14 @@ export interface StatementOptions extends SqlOptions {
 }
 
 /** One for each store, so that tables are loaded into the engine once. */
-const databases = new WeakMap<SqlStore, SqlDatabase>();
+const sessions = new WeakMap<SqlStore, SqlSession>();
 
 function sessionOf(store: SqlStore): SqlSession {
-  const database = databases.get(store) ?? new SqlDatabase(store);
-  databases.set(store, database);
-  return database.openSession();
+  if (!sessions.has(store)) sessions.set(store, new SqlDatabase(store).openSession());
+  return sessions.get(store)!;
 }
+
+const rowReaderOf = memoize((schema: Schema) => objectReader(schema.fields));
 
 /**
  * Runs a statement in its own transaction. A change that conflicts with another runs again.
@@ -48,6 +52,33 @@ export async function sql(
 ): Promise<Table> {
   const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
   return rows === undefined ? countTable(changed) : tableOf(rows);
+}
+
+/**
+ * Like `sql`, but it returns plain objects, which costs less for a few rows. Dates and timestamps are
+ * `Date`s, decimals are exact strings, and 64-bit integers are bigints, as in the rows of `tx.table`.
+ *
+ * @typeParam R the type of a row, which is not checked
+ * @throws as `sql`
+ * @example
+ * ```ts
+ * const [flight] = await sqlRows(db, "select id, departs from flights where id = ?", [7]);
+ * ```
+ */
+export async function sqlRows<R extends object = Record<string, unknown>>(
+  store: SqlStore,
+  text: string,
+  parameters?: Parameters,
+  options: StatementOptions = {},
+): Promise<R[]> {
+  const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
+  if (rows === undefined) return [{ count: BigInt(changed) } as R];
+  const read = rowReaderOf(rows.schema);
+  if (rows instanceof DirectResult) return rows.rows.map((cells) => read(cells) as R);
+  const all: R[] = [];
+  for await (const batch of rows)
+    for (let row = 0; row < batch.numRows; row++) all.push(read(cellsOfRow(rows.schema, batch, row)) as R);
+  return all;
 }
 
 /**

@@ -2,29 +2,24 @@
 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { sameSchema } from "@khonsu/core/values";
-import { type Changed, runChange } from "./change/run-change.ts";
-import { keyFor } from "./definition/find-table.ts";
-import { runDefinition } from "./definition/run-definition.ts";
-import { aborted } from "./engine/engine.ts";
+import type { ChangeResult } from "./change/change-statement.ts";
 import { type Parameters, parameterRow } from "./parameters.ts";
-import type { EngineHost } from "./query/engine-host.ts";
-import { openQuery, type SnapshotResult } from "./query/open-query.ts";
-import { type Plan, planStatement } from "./query/plan.ts";
-import { resultOf } from "./query/run-query.ts";
+import { GivenBatch } from "./query/given.ts";
+import type { SnapshotResult } from "./query/open-query.ts";
+import type { Plan } from "./query/plan.ts";
 import { storedUnits } from "./query/time-units.ts";
+import type { RunRequest, StatementRunner } from "./runner.ts";
 import { SqlError } from "./sql-error.ts";
 import { inOrder } from "./transaction/statement-order.ts";
-import type { SqlCall, Work } from "./transaction/work.ts";
+import type { SqlCall } from "./transaction/work.ts";
 
 export class SqlStatement {
-  readonly #host: EngineHost;
-  readonly #work: Work;
+  readonly #runner: StatementRunner;
   #plan: Plan;
 
   /** @internal */
-  constructor(host: EngineHost, work: Work, plan: Plan) {
-    this.#host = host;
-    this.#work = work;
+  constructor(runner: StatementRunner, plan: Plan) {
+    this.#runner = runner;
     this.#plan = plan;
     this.schema = this.#plannedSchema();
     this.parameters = plan.parameters;
@@ -71,7 +66,9 @@ export class SqlStatement {
   }
 
   #plannedSchema(): Schema {
-    return (this.#work.keepsTimeUnits ? storedUnits(this.#plan)?.schema : undefined) ?? this.#plan.schema;
+    return (
+      (this.#runner.work.keepsTimeUnits ? storedUnits(this.#plan)?.schema : undefined) ?? this.#plan.schema
+    );
   }
 
   /** As `query`, and the result has its own schema, which depends on the types of the parameters. */
@@ -81,16 +78,8 @@ export class SqlStatement {
 
   async #run(parameters: RecordBatch | undefined, call: SqlCall): Promise<SnapshotResult> {
     if (!this.hasRows) throw new SqlError("KHONSU_SQL_INVALID", "The statement is a change and has no rows");
-    if (this.kind === "change")
-      return { ...resultOf((await this.#change(parameters, call)).rows!), readAt: undefined };
-    const running = await this.#host.get();
-    const { plan, result } = await openQuery(
-      running,
-      this.#work,
-      { ...call, keepsTimeUnits: this.#work.keepsTimeUnits },
-      async () => this.#plan,
-      () => parameters,
-    );
+    if (this.kind === "change") return (await this.#change(parameters, call)).rows!;
+    const { plan, result } = await this.#runner.query(this.#request(parameters, call), call);
     this.#plan = plan;
     return result!;
   }
@@ -105,30 +94,15 @@ export class SqlStatement {
     return (await inOrder(call, (own) => this.#change(parameters, own))).count;
   }
 
-  async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<Changed> {
-    const { engine, cache } = await this.#host.get();
-    const { signal } = call;
-    if (signal?.aborted) throw aborted(signal);
-    return this.#work.write(call, async (snapshot) => {
-      const context = { engine, cache, snapshot, signal };
-      const { definition } = this.#plan;
-      if (definition !== undefined) {
-        const count = await runDefinition(context, this.#work, definition, parameters);
-        // A reload begins like this, whether or not the table exists.
-        if (definition.kind === "drop")
-          for (const table of definition.tables) call.transaction?.targets.add(keyFor(table));
-        return { count };
-      }
-      for (;;) {
-        const changed = await runChange(context, this.#plan, parameters);
-        if (changed !== undefined) {
-          const { key } = this.#plan.target!.table.ref;
-          if (key !== undefined) call.transaction?.targets.add(key);
-          return changed;
-        }
-        this.#plan = await planStatement(engine, snapshot, this.#plan.text, signal);
-      }
-    });
+  async #change(parameters: RecordBatch | undefined, call: SqlCall): Promise<ChangeResult> {
+    const changed = await this.#runner.change(this.#request(parameters, call), call);
+    this.#plan = changed.plan;
+    return changed;
+  }
+
+  #request(parameters: RecordBatch | undefined, { signal }: SqlCall): RunRequest {
+    const known = this.#plan;
+    return { text: known.given, known, isPrepared: true, given: new GivenBatch(parameters, signal), signal };
   }
 
   async close(): Promise<void> {}

@@ -94,7 +94,11 @@ async function keysOf(table: string, ...shops: readonly number[]): Promise<strin
   return [...new Set(shops.map((shop) => layout.keys[layout.numberOf(["shop"], [shop])!]!))].sort();
 }
 
+/** A key that begins with the partition column would lead to the rows. */
+const KEY_BY_ID = "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, shop)";
+
 test("a condition on the partition columns selects the partitions", async () => {
+  await ask(KEY_BY_ID);
   const followed = followedKeys();
   expect(await ask("SELECT count(*) FROM t WHERE shop IN (1, ?)", [2])).toBe("10");
   expect(followed()).toEqual(await keysOf("t", 1, 2));
@@ -122,12 +126,18 @@ test.for([
   ["t LEFT JOIN u ON u.shop = t.shop AND u.shop = 1 WHERE t.n = 1", 60, undefined, [1]],
   ["t LEFT JOIN u ON t.shop = 1 AND u.id = t.id WHERE t.n = 1", 40, undefined, undefined],
   ["t JOIN u ON u.shop = t.shop OR u.id = 0 WHERE t.shop = 1", 30, [1], undefined],
+  ["t JOIN u ON (u.shop = t.shop) WHERE (2 = t.shop OR NOT t.shop <> 1)", 50, [1, 2], [1, 2]],
+  ["t a JOIN t b ON a.n = b.n, u WHERE a.shop = 1 AND b.shop = 2 AND u.shop = 3", 125, [1, 2], [3]],
+  ["t, u WHERE t.shop = 1 AND u.shop = 1 AND t.n IN (SELECT n FROM u)", 25, [1], undefined],
   ["t RIGHT JOIN u ON u.shop = 1 AND u.id = t.id WHERE u.n = 1", 40, undefined, undefined],
   // The condition belongs to the left join, whose right side is the cross join.
   ["t LEFT JOIN u CROSS JOIN v ON t.shop = 1 AND u.id = t.id WHERE t.n = 1", 40, undefined, undefined],
   ["t a JOIN t b ON a.n = b.n JOIN u ON u.id = a.id WHERE a.shop = 1", 200, undefined, undefined],
 ] as const)("the partitions of %s", async ([from, count, ofT, ofU]) => {
-  await ask(`CREATE TABLE u ${COLUMNS} PARTITION BY HASH (shop) PARTITIONS 4`);
+  await ask(KEY_BY_ID);
+  await ask(
+    "CREATE TABLE u (shop INT, id INT, n INT, PRIMARY KEY (id, shop)) PARTITION BY HASH (shop) PARTITIONS 4",
+  );
   await ask("INSERT INTO u FROM t");
   await ask("CREATE TABLE v AS SELECT 1 AS one");
   const followed = followedKeys();
@@ -172,9 +182,9 @@ test("a statement runs again if the program writes its rows meanwhile (SQ-11)", 
     const statement = await session.prepare("UPDATE t SET n = abs(n) + 1", { tx });
     const lease = vi.spyOn(TableCache.prototype, "leaseOnce");
     onTestFinished(() => lease.mockRestore());
-    lease.mockImplementationOnce(function (this: TableCache, ...given) {
+    lease.mockImplementationOnce(function (this: TableCache, value, columns, wanted) {
       tx.table("t").update([1, 1], { n: 100 });
-      return this.lease(...given);
+      return this.lease(value, columns, wanted);
     });
     await statement.change(undefined, { tx });
   });

@@ -237,6 +237,10 @@ export function generateProgram(
       () => `update ${name} set u = '${u()}' where id = ${id}`,
       () => `delete from ${name} where n = ${n} and id not in (select id from ${other} where u like 'u1%')`,
       () => `select id, n, u from ${name} where n >= ${n} or id = ${id} order by id`,
+      () => `select id, n, u from ${name} where (id > ${id} and not n = ${n}) order by id desc limit 3`,
+      () =>
+        `select a.id, b.n, b.u from ${name} a left join ${other} b on b.id = a.n where a.id in (${id}, ${n}) order by 1`,
+      () => `delete from ${name} where (id = ${id} or id = ${n}) and u is not null`,
     ])();
   };
   const snapshot = (table: TableName): Action => ({

@@ -1,6 +1,6 @@
 /** A statement that fails or runs again changes nothing, and its transaction stays usable. */
 import { rowType, type TransactionContext } from "@khonsu/core";
-import { BatchTable } from "@khonsu/core/tables";
+import { BatchTable, CellTable } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { Engine } from "../../../../packages/sql/src/engine/engine.ts";
@@ -177,159 +177,176 @@ test.for(["read-committed", "repeatable-read"] as const)(
 );
 
 const LEVELS = ["read-committed", "serializable"] as const;
-const CASES = STORES.flatMap((subject) => LEVELS.map((isolation) => ({ subject, isolation })));
+const CASES = STORES.flatMap((subject) =>
+  LEVELS.flatMap((isolation) => ["direct", "engine"].map((route) => ({ subject, isolation, route }))),
+);
 
-describe.for(CASES)("a change in $subject.name under $isolation (SQ-11)", ({ subject, isolation }) => {
-  const { store, run } = subject;
-  const writes: Record<string, (tx: TransactionContext, id: number, n: number) => unknown> = {
-    row: (tx, id, n) => tx.table("t", Row).upsert({ id, n }),
-    upsert: (tx, id, n) => tx.upsert("t", Row.toBatch([{ id, n }])),
-    append: (tx, id, n) => tx.append("t", Row.toBatch([{ id, n }])),
-  };
-  const INCREMENT = "update t set n = n + 1 where id = 1";
-
-  beforeEach(async () => {
-    await run("create or replace table t (id int primary key, n int unique)");
-    await run("insert into t values (1, 1)");
-  });
-
-  /** Calls `overlap` each time that the change has read its rows. Resolves with that count. */
-  async function overlapped(tx: TransactionContext, text: string, overlap: (runs: number) => unknown) {
-    const { replace } = BatchTable.prototype;
-    let runs = 0;
-    using _ = vi.spyOn(BatchTable.prototype, "replace").mockImplementation(function (
-      this: BatchTable,
-      ...args
-    ) {
-      overlap(++runs);
-      return replace.apply(this, args);
-    });
-    await run(text, { tx });
-    return runs;
-  }
-
-  test.for(Object.keys(writes))(
-    "ends although each run overlaps a write of another row: %s",
-    async (kind) => {
-      using tx = store.begin({ isolation });
-      const runs = await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 10 + i));
-      await tx.commit();
-      expect(await run("select n from t where id = 1")).toEqual([{ n: 2 }]);
-      expect(await run("from t")).toHaveLength(1 + runs);
-    },
-  );
-
-  test.for(["row", "upsert"])("follows the %s that overlaps it", async (kind) => {
-    using tx = store.begin({ isolation });
-    // The second write joins the entry of this one.
-    writes[kind]!(tx, 2, 20);
-    await overlapped(tx, INCREMENT, (i) => i === 1 && writes[kind]!(tx, 1, 5));
-    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 6 });
-  });
-
-  test.for(Object.keys(writes))("does not insert over the %s that overlaps it", async (kind) => {
-    using tx = store.begin({ isolation });
-    const inserting = overlapped(
-      tx,
-      "insert into t values (3, 3)",
-      (i) => i === 1 && writes[kind]!(tx, 3, 5),
-    );
-    await expect(inserting).rejects.toMatchObject(VIOLATED);
-    expect(await tx.table("t").get(3)).toEqual({ id: 3, n: 5 });
-  });
-
-  test("follows a write that comes after one of another table with the same row type", async () => {
-    await store.transact(async (tx) => {
-      for (const key of ["t", "u"]) {
-        tx.delete(key);
-        await tx.table(key, Row).upsert({ id: 1, n: 1 });
-      }
-    }, {});
-    using tx = store.begin({ isolation });
-    const [t, u] = [tx.table("t", Row), tx.table("u", Row)];
-    await t.upsert({ id: 2, n: 2 });
-    await overlapped(tx, INCREMENT, (i) => i === 1 && [u.upsert({ id: 7, n: 7 }), t.upsert({ id: 1, n: 5 })]);
-    expect(await t.get(1)).toEqual({ id: 1, n: 6 });
-  });
-
-  test.for(Object.keys(writes))("tells the rows of a table of its transaction apart: %s", async (kind) => {
-    using tx = store.begin({ isolation });
-    await run("create or replace table t (id int primary key, n int)", { tx });
-    await run("insert into t values (1, 1)", { tx });
-    expect(await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 0))).toBe(1);
-    const write = (i: number) => i === 1 && writes[kind]!(tx, 3, 5);
-    await expect(overlapped(tx, "insert into t values (3, 3)", write)).rejects.toMatchObject(VIOLATED);
-    await tx.commit();
-    expect(await run("select n from t order by id")).toEqual([{ n: 2 }, { n: 5 }, { n: 0 }]);
-  });
-
-  test("runs once beside a rollback of another table", async () => {
-    using tx = store.begin({ isolation });
-    const undo = () => {
-      tx.savepoint("s");
-      tx.delete("u");
-      tx.table("u", Row).upsert({ id: 1, n: 9 });
-      tx.rollbackTo("s");
+describe.for(CASES)(
+  "a change in $subject.name under $isolation, $route (SQ-11)",
+  ({ subject, isolation, route }) => {
+    const { store, run } = subject;
+    const writes: Record<string, (tx: TransactionContext, id: number, n: number) => unknown> = {
+      row: (tx, id, n) => tx.table("t", Row).upsert({ id, n }),
+      upsert: (tx, id, n) => tx.upsert("t", Row.toBatch([{ id, n }])),
+      append: (tx, id, n) => tx.append("t", Row.toBatch([{ id, n }])),
     };
-    expect(await overlapped(tx, INCREMENT, undo)).toBe(1);
-  });
+    const INCREMENT = "update t set n = n + 1 where id = 1";
 
-  test.for([
-    ["row", false],
-    ["row", true],
-    ["upsert", false],
-    ["upsert", true],
-  ] as const)("follows the rollback of a %s from before its run (joined: %s)", async ([kind, isJoined]) => {
-    using tx = store.begin({ isolation });
-    if (isJoined) writes[kind]!(tx, 2, 20);
-    await overlapped(tx, INCREMENT, (i) => {
-      if (i === 2) tx.rollbackTo("s");
-      if (i > 1) return;
-      tx.savepoint("s");
-      writes[kind]!(tx, 1, 5);
+    beforeEach(async () => {
+      await run("create or replace table t (id int primary key, n int unique)");
+      await run("insert into t values (1, 1)");
     });
-    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 2 });
-  });
 
-  describe.for(["row", "batch"])("forgets a %s that it has read before its rollback", (kind) => {
-    test.for([
-      ["t", "update t set n = (select max(n) + 1 from t) where id = 1"],
-      ["from/a", `update t set n = (select max(n) + 1 from "from/a")`],
-      ["from/b", `update t set n = (select max(n) + 1 from "from/*")`],
-      [
-        "from/b",
-        "update t set n = (select count(*) + 1 from information_schema.tables where table_schema = 'from')",
-      ],
-      ["from/a", `create or replace table t as select max(n) + 1 as n from "from/a"`],
-      // The first run of these writes nothing: it finds no row, or it fails.
-      ["from/a", `update t set n = 2 where n = (select max(n) from "from/a")`],
-      ["from/a", `update t set n = (select n + 1 from "from/a")`],
-    ] as const)("of %s: %s", async ([key, text]) => {
-      await run(`create or replace table "from/a" (id int primary key, n int)`);
-      await run(`insert into "from/a" values (1, 1)`);
-      using tx = store.begin({ isolation });
-      const statement = await subject.session.prepare(text, { tx });
-      const { call } = Engine.prototype;
-      using spy = vi.spyOn(Engine.prototype, "call").mockImplementation(function (this: Engine, ...args) {
-        if (args[0] === "run") tx.rollbackTo("s");
-        return call.apply(this, args);
+    /** Calls `overlap` each time that the change has read its rows. Resolves with that count. */
+    async function overlapped(tx: TransactionContext, text: string, overlap: (runs: number) => unknown) {
+      const { replace } = BatchTable.prototype;
+      let runs = 0;
+      using _ = vi.spyOn(BatchTable.prototype, "replace").mockImplementation(function (
+        this: BatchTable,
+        ...args
+      ) {
+        overlap(++runs);
+        return replace.apply(this, args);
       });
-      const changing = statement.change(undefined, { tx });
-      tx.savepoint("s");
-      const row = { id: 9, n: 9 };
-      await (kind === "row" ? tx.table(key, Row).upsert(row) : tx.upsert(key, Row.toBatch([row])));
-      await changing;
-      spy.mockRestore();
-      await tx.commit();
-      expect(await run("select n from t")).toEqual([{ n: 2 }]);
-    });
-  });
+      const { overwrittenBy } = CellTable.prototype;
+      using __ = vi.spyOn(CellTable.prototype, "overwrittenBy").mockImplementation(function (
+        this: CellTable,
+        edits,
+      ) {
+        overlap(++runs);
+        return overwrittenBy.call(this, edits);
+      });
+      await run(route === "engine" ? text.replace(/\b\d\b/, "abs($&)") : text, { tx });
+      return runs;
+    }
 
-  test("is ended by a rollback to an earlier savepoint", async () => {
-    using tx = store.begin({ isolation });
-    tx.savepoint("s");
-    const changing = overlapped(tx, INCREMENT, () => tx.rollbackTo("s"));
-    await expect(changing).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
-    expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 1 });
-  });
-});
+    test.for(Object.keys(writes))(
+      "ends although each run overlaps a write of another row: %s",
+      async (kind) => {
+        using tx = store.begin({ isolation });
+        const runs = await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 10 + i));
+        await tx.commit();
+        expect(await run("select n from t where id = 1")).toEqual([{ n: 2 }]);
+        expect(await run("from t")).toHaveLength(1 + runs);
+      },
+    );
+
+    test.for(["row", "upsert"])("follows the %s that overlaps it", async (kind) => {
+      using tx = store.begin({ isolation });
+      // The second write joins the entry of this one.
+      writes[kind]!(tx, 2, 20);
+      await overlapped(tx, INCREMENT, (i) => i === 1 && writes[kind]!(tx, 1, 5));
+      expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 6 });
+    });
+
+    test.for(Object.keys(writes))("does not insert over the %s that overlaps it", async (kind) => {
+      using tx = store.begin({ isolation });
+      const inserting = overlapped(
+        tx,
+        "insert into t values (3, 3)",
+        (i) => i === 1 && writes[kind]!(tx, 3, 5),
+      );
+      await expect(inserting).rejects.toMatchObject(VIOLATED);
+      expect(await tx.table("t").get(3)).toEqual({ id: 3, n: 5 });
+    });
+
+    test("follows a write that comes after one of another table with the same row type", async () => {
+      await store.transact(async (tx) => {
+        for (const key of ["t", "u"]) {
+          tx.delete(key);
+          await tx.table(key, Row).upsert({ id: 1, n: 1 });
+        }
+      }, {});
+      using tx = store.begin({ isolation });
+      const [t, u] = [tx.table("t", Row), tx.table("u", Row)];
+      await t.upsert({ id: 2, n: 2 });
+      await overlapped(
+        tx,
+        INCREMENT,
+        (i) => i === 1 && [u.upsert({ id: 7, n: 7 }), t.upsert({ id: 1, n: 5 })],
+      );
+      expect(await t.get(1)).toEqual({ id: 1, n: 6 });
+    });
+
+    test.for(Object.keys(writes))("tells the rows of a table of its transaction apart: %s", async (kind) => {
+      using tx = store.begin({ isolation });
+      await run("create or replace table t (id int primary key, n int)", { tx });
+      await run("insert into t values (1, 1)", { tx });
+      expect(await overlapped(tx, INCREMENT, (i) => writes[kind]!(tx, 10 + i, 0))).toBe(1);
+      const write = (i: number) => i === 1 && writes[kind]!(tx, 3, 5);
+      await expect(overlapped(tx, "insert into t values (3, 3)", write)).rejects.toMatchObject(VIOLATED);
+      await tx.commit();
+      expect(await run("select n from t order by id")).toEqual([{ n: 2 }, { n: 5 }, { n: 0 }]);
+    });
+
+    test("runs once beside a rollback of another table", async () => {
+      using tx = store.begin({ isolation });
+      const undo = () => {
+        tx.savepoint("s");
+        tx.delete("u");
+        tx.table("u", Row).upsert({ id: 1, n: 9 });
+        tx.rollbackTo("s");
+      };
+      expect(await overlapped(tx, INCREMENT, undo)).toBe(1);
+    });
+
+    test.for([
+      ["row", false],
+      ["row", true],
+      ["upsert", false],
+      ["upsert", true],
+    ] as const)("follows the rollback of a %s from before its run (joined: %s)", async ([kind, isJoined]) => {
+      using tx = store.begin({ isolation });
+      if (isJoined) writes[kind]!(tx, 2, 20);
+      await overlapped(tx, INCREMENT, (i) => {
+        if (i === 2) tx.rollbackTo("s");
+        if (i > 1) return;
+        tx.savepoint("s");
+        writes[kind]!(tx, 1, 5);
+      });
+      expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 2 });
+    });
+
+    describe.for(["row", "batch"])("forgets a %s that it has read before its rollback", (kind) => {
+      test.for([
+        ["t", "update t set n = (select max(n) + 1 from t) where id = 1"],
+        ["from/a", `update t set n = (select max(n) + 1 from "from/a")`],
+        ["from/b", `update t set n = (select max(n) + 1 from "from/*")`],
+        [
+          "from/b",
+          "update t set n = (select count(*) + 1 from information_schema.tables where table_schema = 'from')",
+        ],
+        ["from/a", `create or replace table t as select max(n) + 1 as n from "from/a"`],
+        // The first run of these writes nothing: it finds no row, or it fails.
+        ["from/a", `update t set n = 2 where n = (select max(n) from "from/a")`],
+        ["from/a", `update t set n = (select n + 1 from "from/a")`],
+      ] as const)("of %s: %s", async ([key, text]) => {
+        await run(`create or replace table "from/a" (id int primary key, n int)`);
+        await run(`insert into "from/a" values (1, 1)`);
+        using tx = store.begin({ isolation });
+        const statement = await subject.session.prepare(text, { tx });
+        const { call } = Engine.prototype;
+        using spy = vi.spyOn(Engine.prototype, "call").mockImplementation(function (this: Engine, ...args) {
+          if (args[0] === "run") tx.rollbackTo("s");
+          return call.apply(this, args);
+        });
+        const changing = statement.change(undefined, { tx });
+        tx.savepoint("s");
+        const row = { id: 9, n: 9 };
+        await (kind === "row" ? tx.table(key, Row).upsert(row) : tx.upsert(key, Row.toBatch([row])));
+        await changing;
+        spy.mockRestore();
+        await tx.commit();
+        expect(await run("select n from t")).toEqual([{ n: 2 }]);
+      });
+    });
+
+    test("is ended by a rollback to an earlier savepoint", async () => {
+      using tx = store.begin({ isolation });
+      tx.savepoint("s");
+      const changing = overlapped(tx, INCREMENT, () => tx.rollbackTo("s"));
+      await expect(changing).rejects.toMatchObject({ code: "KHONSU_ABORTED" });
+      expect(await tx.table("t").get(1)).toEqual({ id: 1, n: 1 });
+    });
+  },
+);

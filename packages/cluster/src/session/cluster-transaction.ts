@@ -422,6 +422,11 @@ export class ClusterTransaction
   }
 
   /** @internal */
+  get isSerializable(): boolean {
+    return this.#state.isolation === "serializable";
+  }
+
+  /** @internal */
   knownRules(key: string): TableRules | undefined {
     return this.#state.host.known.rules.get(key);
   }

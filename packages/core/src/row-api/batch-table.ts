@@ -18,7 +18,6 @@ import { findInPartitions } from "../partitions/find-rows.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
 import { writeRows } from "../partitions/write-rows.ts";
 import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
-import type { TransactionRules } from "../rules/transaction-rules.ts";
 import { decodeCursor, encodeCursor } from "../table/cursor.ts";
 import {
   constraintViolated,
@@ -33,40 +32,12 @@ import type { PartitionFilter, PartitionLayout } from "../table/partition-layout
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { Steps } from "../table/steps.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext } from "../transaction/transaction-context.ts";
 import type { Overwritten } from "../transaction/write-watch.ts";
 import { findRows } from "../values/rows-by-key.ts";
-import type { StoredValue } from "../values/stored-value.ts";
 import type { TableVersion } from "../values/table-difference.ts";
+import type { BatchAccess, WritingTransaction } from "./batch-access.ts";
+import { CellTable } from "./cell-table.ts";
 import { rowPolicy } from "./keyed-table.ts";
-
-/**
- * What only SQL needs from a kind of store, for one table by its name. Reads include the transaction's
- * writes, and wait for the operations that the program has not awaited.
- *
- * @internal
- */
-export interface BatchAccess {
-  isWritten(): boolean;
-  /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
-  keepsInferredKeys(): boolean;
-  metadata(): MaybePromise<TableMetadata | undefined>;
-  /** The columns of a table that `metadata` has found. */
-  schema(): Schema;
-  noteMetadataRead(): void;
-  /** All rows as one value, with the index that it may have. @param isLookup as for `TableAccess.find` */
-  readValue(isLookup: boolean): MaybePromise<StoredValue | undefined>;
-  verify(): MaybePromise<void>;
-  /** @param find looks up the rows that the transaction has written */
-  changesSince(since: number | undefined, find: FindRows): MaybePromise<TableVersion | undefined>;
-  /** Starts a read after the operations that were called before it. */
-  read<T>(start: () => MaybePromise<T>): MaybePromise<T>;
-  /** Makes a write after the operations that were called before it. */
-  write(apply: () => void): void;
-}
-
-/** @internal */
-export type FindRows = (keyColumn: string, keys: readonly KeyValue[]) => MaybePromise<RecordBatch>;
 
 /** @internal */
 export interface BatchPageOptions extends Pick<IndexQuery, "isReverse" | "limit"> {
@@ -88,10 +59,6 @@ const STEP_ROWS = 8192;
 /** The primary key as an index. @internal */
 export function keyIndexOf(keyColumn: string): IndexDefinition {
   return { name: "", on: columnsOfKey(keyColumn), unique: true };
-}
-
-interface WritingTransaction extends Pick<TransactionContext, "append" | "upsert"> {
-  withRules<T>(use: (rules: TransactionRules) => MaybePromise<T>): MaybePromise<T>;
 }
 
 /** @internal */
@@ -149,8 +116,13 @@ export class BatchTable {
   }
 
   /** It does not count as a read of the rows. */
-  async metadata(): Promise<TableMetadata | undefined> {
+  metadata(): MaybePromise<TableMetadata | undefined> {
     return this.#access.metadata();
+  }
+
+  /** A handle for single rows. @param metadata the result of `metadata`, if that has a key */
+  cells(metadata: TableMetadata): CellTable {
+    return new CellTable(this.#tx, this.#name, this.#store, this.#access, metadata);
   }
 
   /** Makes the result of `metadata` count as a read, unless the transaction has ended (RW-21). */

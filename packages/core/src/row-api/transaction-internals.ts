@@ -33,6 +33,7 @@ export type Wait = () => Promise<void>;
 export interface TransactionInternals {
   /** Whether an operation waits for a response of the store. */
   readonly isAwaitingStore: boolean;
+  readonly isSerializable: boolean;
   /** Waits for the calls that were not awaited, as the commit does. */
   finishOperations(): Promise<void> | undefined;
   /** Calls `check` before each operation of the transaction, which fails if it throws. */

@@ -276,3 +276,30 @@ export function* deleteRows(write: RowWrite, rows: readonly CellRow[]): Flow<voi
   const moves = rows.map((old) => ({ old, now: "deleted" }) as const);
   yield* cascade(store, obligations, table, moves);
 }
+
+/** The change that a statement of SQL makes to one row. @internal */
+export interface RowEdit {
+  /** The row as the transaction has read it. Undefined for a new one. */
+  readonly old: CellRow | undefined;
+  /** Those that are assigned. Undefined deletes the row. */
+  readonly cells: Cells | undefined;
+}
+
+/** Call it above a savepoint. Either all edits are deletions, or none is. */
+export function* editRows(write: RowWrite, edits: readonly RowEdit[]): Flow<void> {
+  const { holder, store, table } = write;
+  if (edits[0]!.cells === undefined)
+    return yield* deleteRows(
+      write,
+      edits.map(({ old }) => old!),
+    );
+  for (const { old, cells } of edits) {
+    if (old === undefined) {
+      yield* wait(addRow(write, cells!, table.fillers, true));
+      continue;
+    }
+    const change: RowChange = { write, key: table.primary.rowKeyOf(old)!, cells: cells!, checksUnique: true };
+    if (table.mayLoseValues && assignsAny(cells!, table.uniquePositions)) yield* changeRow(change, old);
+    else yield* wait(store.use(table, (open) => writeChange(change, open, old), holder));
+  }
+}

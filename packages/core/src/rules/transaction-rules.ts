@@ -8,7 +8,8 @@ import type { Data, RecordBatch } from "apache-arrow";
 import { type Flow, run, wait } from "../access/flow.ts";
 import type { TableAccess } from "../access/table-access.ts";
 import type { TableGuards } from "../access/table-guards.ts";
-import type { TableStore } from "../access/table-store.ts";
+import type { TableMetadata } from "../access/table-metadata.ts";
+import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
 import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import type { Table } from "../engine/table.ts";
@@ -26,7 +27,16 @@ import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
 import { drawFree, skipTaken } from "./free-values.ts";
 import { largestIn, largestStored } from "./largest-values.ts";
 import { type Obligation, Obligations } from "./references.ts";
-import { addRow, deleteRow, deleteRows, type RowWrite, updateRow, upsertRow } from "./row-writes.ts";
+import {
+  addRow,
+  deleteRow,
+  deleteRows,
+  editRows,
+  type RowEdit,
+  type RowWrite,
+  updateRow,
+  upsertRow,
+} from "./row-writes.ts";
 import { alterRules, defineRules } from "./rule-changes.ts";
 import { atomically, policyFor, RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
 import { type Filler, RuledTable } from "./ruled-table.ts";
@@ -149,6 +159,26 @@ export class TransactionRules {
       },
       after.numRows > 0 ? after : before,
     );
+  }
+
+  /**
+   * Like `replaceRows`, for a few rows that are given as cells.
+   *
+   * @returns false unless the table is still as `expected`
+   */
+  editRows(name: string, expected: TableMetadata, edits: readonly RowEdit[]): MaybePromise<boolean> {
+    return this.#run(name, atomically(this.store, this.#editing(name, expected, edits)));
+  }
+
+  *#editing(name: string, expected: TableMetadata, edits: readonly RowEdit[]): Flow<boolean> {
+    const [store, obligations] = [this.store, this.#obligations];
+    const table = yield* tableIn(store, name);
+    if (table === undefined || !isDeclaredAs(table, expected)) return false;
+    const policy = policyFor(table, store.stored.policy);
+    const from = obligations.size;
+    yield* editRows({ store, obligations, table, holder: name, policy, nullFields: undefined }, edits);
+    if (obligations.size > from) yield* obligations.verify(from, true);
+    return true;
   }
 
   replaceTable(

@@ -7,7 +7,6 @@ import { assignmentsIn, engineTokens, sourceIndex } from "../text/change-target.
 import { unsupported } from "../text/check-statement.ts";
 import { isSameName, itemsOf, outermost } from "../text/clauses.ts";
 import { conflictClause } from "../text/conflict-clause.ts";
-import { ConstantReader } from "../text/constants.ts";
 import { around, type Edit, edited } from "../text/edits.ts";
 import { divides, literalIn } from "../text/numeric-casts.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
@@ -41,11 +40,14 @@ export function withExactAssignments(
   const { tokens, nameIndex } = engineTokens(target);
   const { index } = conflictClause(tokens);
   const columns = target.listed?.map((name) => columnNamed(name)!) ?? table.columns;
-  const constants = new ConstantReader(target.text, tokens);
-  const typeOf: TypeOf = (token) => {
-    const constant = constants.at([token], 0)?.constant;
-    return constant && "parameter" in constant ? typeOfParameter(constant.parameter) : undefined;
-  };
+  const parameters = tokens.filter(({ kind }) => kind === "parameter");
+  const numbers = new Map(
+    parameters.every(({ text }) => text === "?") ? parameters.map((token, i) => [token, i + 1]) : [],
+  );
+  const typeOf: TypeOf = (token) =>
+    token.kind === "parameter"
+      ? typeOfParameter(String(numbers.get(token) ?? token.text.slice(1)))
+      : undefined;
   const edits = [
     ...sourceEdits(columns, tokens.slice(sourceIndex(tokens, nameIndex), index), typeOf),
     ...ofAssignments(tokens.slice(index)),

@@ -8,8 +8,6 @@ import { hasHiddenKey, hiddenKeys, visibleFields } from "../tables/hidden-key.ts
 import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { mixedDefaults } from "../text/mixed-defaults.ts";
 import { isWord, tokensOf } from "../text/tokens.ts";
-import type { Scalar } from "../values/scalar.ts";
-import { scalarAt } from "../values/scalar-column.ts";
 
 /** Consecutive values of a sequence. */
 interface Range {
@@ -30,15 +28,10 @@ export class GeneratedValues {
     this.#shape = shape;
   }
 
-  /** Values for a statement that runs without the engine. Undefined stands for one that only it handles. */
-  async scalars(column: number, count: number): Promise<(row: number) => Scalar | null | undefined> {
-    if (this.#shape.columns[column]!.rule!.kind !== "sequence") {
-      const data = await this.#table!.generate(this.#nameOf(column), count);
-      return (row) => scalarAt(data, row);
-    }
+  /** The first of `count` consecutive values for a column. */
+  async first(column: number, count: number): Promise<number> {
     await this.reserve(column, count);
-    const { first } = this.#ranges.get(column)!;
-    return (row) => ({ kind: "integer", value: BigInt(first + row) });
+    return this.#ranges.get(column)!.first;
   }
 
   /** The first value of each sequence that the statement may use, by the position of its column. */
@@ -57,8 +50,7 @@ export class GeneratedValues {
         listed === undefined ? namingQuery !== undefined : !positionsOf(columns, listed).includes(i);
       const isWritten = kind === "insert" || kind === "upsert" || positionsOf(columns, assigned).includes(i);
       if (!isOmitted && !(isWritten && tokensOf(text).some((token) => isWord(token, "default")))) continue;
-      await this.reserve(i, 1);
-      starts.set(i, this.#ranges.get(i)!.first);
+      starts.set(i, await this.first(i, 1));
     }
     return starts;
   }

@@ -20,6 +20,7 @@ import { engineTokens } from "../text/change-target.ts";
 import { conflictClause } from "../text/conflict-clause.ts";
 import { quotedName } from "../values/quote.ts";
 import { newRows } from "./generated-values.ts";
+import { keepingKey, withKeyRefusal } from "./own-key.ts";
 import type { TableWriter } from "./table-writer.ts";
 
 /** After this many runs, the statement runs on the whole table. */
@@ -73,7 +74,7 @@ export async function insertResolving(
       // Under read committed the colliding row may have been committed after the statement looked for it.
       // That shows before the write. The rules are verified within it, and would fail again.
       const isCollision = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && !writer.hasBegunWrite;
-      if (attempt === ATTEMPTS_MAX || !isCollision) throw error;
+      if (attempt === ATTEMPTS_MAX || !isCollision) throw withKeyRefusal(error);
     }
   }
 }
@@ -87,12 +88,11 @@ async function insertOnce(
   const { schemaOfRows: schema, columns } = writer.shape;
   const assigned = positionsOf(columns, target.assigned);
   const key = identifying(target, writer.shape);
-  if (target.kind !== "upsert" && positionsIn(schema, key.on).some((i) => assigned.includes(i)))
-    throw new SqlError("KHONSU_SQL_UNSUPPORTED", "ON CONFLICT cannot assign a key column. Use UPDATE.");
-  let found = target.table.isRead ? undefined : await runOnColliding(writer, target, run);
+  const checked = target.kind === "upsert" ? target : keepingKey(target, positionsIn(schema, key.on));
+  let found = target.table.isRead ? undefined : await runOnColliding(writer, checked, run);
   if (found === undefined) {
     const value = await readAll();
-    found = { known: concatBatches(value.batches), ...(await runOnAll(value, target, run)) };
+    found = { known: concatBatches(value.batches), ...(await runOnAll(value, checked, run)) };
   }
   const { known, rows, isInserted } = found;
   if (rows.numRows === 0) return rows;

@@ -5,24 +5,24 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
-import { HEAP_BYTES, internalsOf, type Overwritten, plainKeyName } from "@khonsu/core/tables";
+import { HEAP_BYTES, internalsOf, type Overwritten } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchFromColumns, columnsAt, fittedFrom } from "../batches/fitted.ts";
 import { takeRows } from "../batches/merge-rows.ts";
 import { eachUpTo, inSlices } from "../batches/slices.ts";
 import { ColumnNotLoaded } from "../engine/column-not-loaded.ts";
 import { aborted, type Engine } from "../engine/engine.ts";
-import { runDirect } from "../query/direct/run-direct.ts";
+import type { Given } from "../query/given.ts";
 import { currentShape, currentValue, openInputs, valueOfRows } from "../query/inputs.ts";
-import { fetchByKey } from "../query/key-access.ts";
+import { partitionsOf } from "../query/open-plan.ts";
 import { type Plan, withAllColumns } from "../query/plan.ts";
 import { isInsert, type PlannedTarget, positionsOf } from "../query/planned-table.ts";
-import { expectPartition, partitionsOf } from "../query/pruning.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
 import { KEY_COLUMN } from "../tables/combine-keys.ts";
 import { hasHiddenKey } from "../tables/hidden-key.ts";
 import { KEYS_PER_SLICE } from "../tables/many-keys.ts";
+import type { TableRef } from "../tables/names.ts";
 import { selectPartitions } from "../tables/partitions.ts";
 import type { TableCache } from "../tables/table-cache.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
@@ -33,7 +33,7 @@ import { withExactAssignments } from "./exact-assignments.ts";
 import { GeneratedValues, newRows } from "./generated-values.ts";
 import { asOnConflict, insertResolving, replacesSomeColumns } from "./on-conflict.ts";
 import { scratchFor } from "./scratch-table.ts";
-import { TableWriter } from "./table-writer.ts";
+import { TableWriter, writeUnlessTaken } from "./table-writer.ts";
 
 export interface ChangeContext {
   readonly engine: Engine;
@@ -48,6 +48,15 @@ export interface Changed {
   readonly rows?: RecordBatch | undefined;
 }
 
+/** What a change runs on. */
+export interface ChangeInputs {
+  readonly given: Given;
+  /** The statement runs once for each row. */
+  readonly parameters: RecordBatch | undefined;
+  /** The rows that keys and indexes have found, for the tables of which it needs no others. */
+  readonly keyed: ReadonlyMap<TableRef, RecordBatch> | undefined;
+}
+
 /** Runs the statement on these rows of its target, and returns what `Scratch.text` describes. */
 export type RunOn = (value: TableValue | undefined, form?: PlannedTarget) => Promise<RecordBatch>;
 
@@ -57,20 +66,17 @@ const MISMATCHED_RUNS_MAX = 3;
 /** A table has changed its columns since the statement was planned. */
 class StalePlan extends Error {}
 
-/**
- * @param parameters the statement runs once for each row
- * @returns undefined if a table has changed its columns since the statement was planned
- */
+/** @returns undefined if a table has changed its columns since the statement was planned */
 export async function runChange(
   context: ChangeContext,
   plan: Plan,
-  parameters: RecordBatch | undefined,
+  inputs: ChangeInputs,
 ): Promise<Changed | undefined> {
   for (let runs = 1; ; runs++) {
     try {
-      return await attempt(context, plan, parameters).catch((error: unknown) => {
+      return await attempt(context, plan, inputs).catch((error: unknown) => {
         if (!(error instanceof ColumnNotLoaded)) throw error;
-        return attempt(context, withAllColumns(plan), parameters);
+        return attempt(context, withAllColumns(plan), inputs);
       });
     } catch (error) {
       if (error instanceof StalePlan) return undefined;
@@ -87,24 +93,20 @@ function planned<T>(value: T | undefined): T {
   return value;
 }
 
-async function attempt(
-  context: ChangeContext,
-  plan: Plan,
-  parameters: RecordBatch | undefined,
-): Promise<Changed> {
+async function attempt(context: ChangeContext, plan: Plan, inputs: ChangeInputs): Promise<Changed> {
   const { snapshot, signal } = context;
   const target = changeable(plan);
   const { table } = target;
-  expectPartition(snapshot, plan, () => parameters);
+  const { given, parameters, keyed } = inputs;
   const shape = planned(await currentShape(snapshot, table));
   const generated = new GeneratedValues(
     table.ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(table.ref.key),
     shape,
   );
-  const run: RunOn = (value, form = target) => runDrawing(context, plan, form, value, parameters, generated);
+  const run: RunOn = (value, form = target) => runDrawing(context, plan, form, value, inputs, generated);
   const readAll = async () => {
     const { key } = table.ref;
-    const within = partitionsOf(plan, table, parameters);
+    const within = partitionsOf(plan, table, given);
     // This brings the engine's copies up to date, so that they need not be loaded again.
     const follow = async (each: string) =>
       (await context.cache.follow(snapshot, each, table.columns, []))?.release();
@@ -119,7 +121,7 @@ async function attempt(
     if (target.kind === "upsert" && hasHiddenKey(shape.schemaOfRows)) throw needsKey("INSERT OR REPLACE");
     const readIfNeeded = () => (table.isRead ? readAll() : undefined);
     await generated.avoidExplicit(target, parameters?.numRows ?? 1, async (probe) =>
-      runOn(context, plan, probe, await readIfNeeded(), parameters, new Map()).catch((error: unknown) =>
+      runOn(context, plan, probe, await readIfNeeded(), inputs, new Map()).catch((error: unknown) =>
         // The real run reports it.
         isKhonsuError(error, "KHONSU_SQL_INVALID") || isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")
           ? undefined
@@ -128,31 +130,21 @@ async function attempt(
     );
     if (target.resolves) rows = await insertResolving(writer, target, run, readAll);
     else if (target.kind === "upsert" && replacesSomeColumns(target)) {
-      const keyed = writer.withKey();
+      const withKey = writer.withKey();
       // Rows cannot be looked up by a key that the table does not have yet.
       const isRead = table.isRead || shape.metadata!.keyColumn === undefined;
-      const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, keyed.shape);
-      rows = await insertResolving(keyed, resolving, run, readAll);
+      const resolving = asOnConflict({ ...target, table: { ...table, isRead } }, withKey.shape);
+      rows = await insertResolving(withKey, resolving, run, readAll);
     } else {
       do {
-        rows =
-          (await runDirect(plan, shape, undefined, parameters, signal, generated)) ??
-          (await run(await readIfNeeded()));
+        rows = await run(await readIfNeeded());
         if (signal?.aborted) throw aborted(signal);
       } while (!(await addUnlessTaken(writer, target, newRows(rows, shape.schemaOfRows), generated)));
     }
   } else {
-    // Assigning to an inferred key rewrites the whole table, since the new values may repeat.
-    const keyColumn = shape.metadata?.keyColumn;
-    const isKeyLost =
-      keyColumn !== undefined &&
-      shape.constraints.length === 0 &&
-      positionsOf(table.columns, target.assigned).some(
-        (i) => shape.schemaOfRows.fields[i]!.name === plainKeyName(keyColumn),
-      );
-    const some = isKeyLost ? undefined : await fetchByKey(snapshot, plan, shape, parameters);
+    const some = keyed?.get(table.ref);
     const value = some === undefined ? await readAll() : valueOfRows(some);
-    rows = (some && (await runDirect(plan, shape, some, parameters, signal))) ?? (await run(value));
+    rows = await run(value);
     ownStart = 1 + positionsOf(table.columns, target.assigned).length;
     if (signal?.aborted) throw aborted(signal);
     const isWhole = some === undefined && value.isPruned !== true;
@@ -161,7 +153,7 @@ async function attempt(
   if (target.returning === undefined) return { count: rows.numRows };
   const own = [...rows.schema.fields.keys()].slice(ownStart);
   if (!plan.isSchemaKnown) return { count: rows.numRows, rows: columnsAt(rows, own) };
-  // The direct path returns bare columns, and the engine may name an expression after its rewritten text.
+  // The engine may name an expression after its rewritten text.
   const fields = plan.schema.fields.map((field, i) => {
     const actual = rows.schema.fields[own[i]!]!;
     return actual.type === field.type ? field : actual.clone({ name: field.name });
@@ -180,17 +172,9 @@ async function addUnlessTaken(
   generated: GeneratedValues,
 ): Promise<boolean> {
   if (rows.numRows === 0) return true;
-  const isTaken = async () => generated.mayCollide && generated.dropTaken(await writer.colliding(rows));
-  if (kind === "upsert" && (await isTaken())) return false;
-  try {
-    await (kind === "upsert" ? writer.upsert(rows) : writer.insert(rows));
-    return true;
-  } catch (error) {
-    // Only a duplicate has an index. It is found before anything is written.
-    if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && "index" in error && (await isTaken()))
-      return false;
-    throw error;
-  }
+  if (kind !== "upsert") return writeUnlessTaken(writer, generated, rows, () => writer.insert(rows));
+  if (generated.mayCollide && (await generated.dropTaken(await writer.colliding(rows)))) return false;
+  return writeUnlessTaken(writer, generated, rows, () => writer.upsert(rows));
 }
 
 /** Only a run shows how many values of a sequence a statement needs, so it may have to run again (SQ-18). */
@@ -199,12 +183,12 @@ async function runDrawing(
   plan: Plan,
   target: PlannedTarget,
   value: TableValue | undefined,
-  parameters: RecordBatch | undefined,
+  inputs: ChangeInputs,
   generated: GeneratedValues,
 ): Promise<RecordBatch> {
   for (;;) {
     const starts = await generated.starts(target);
-    const rows = await runOn(context, plan, target, value, parameters, starts);
+    const rows = await runOn(context, plan, target, value, inputs, starts);
     if (starts.size === 0) return rows;
     let isReserved = true;
     for (const [i, [column, first]] of [...starts].entries()) {
@@ -226,7 +210,7 @@ async function runOn(
   plan: Plan,
   target: PlannedTarget,
   value: TableValue | undefined,
-  parameters: RecordBatch | undefined,
+  { given, parameters, keyed }: ChangeInputs,
   starts: ReadonlyMap<number, number>,
 ): Promise<RecordBatch> {
   const { table } = target;
@@ -236,7 +220,13 @@ async function runOn(
     (name) => parameters?.schema.fields[names.indexOf(name)]?.type,
   );
   const others = plan.tables.filter((each) => each !== plan.target!.table);
-  const inputs = planned(await openInputs(cache, snapshot, others, { isQuery: false }));
+  const inputs = planned(
+    await openInputs(cache, snapshot, others, {
+      isQuery: false,
+      within: (other) => partitionsOf(plan, other, given),
+      given: keyed,
+    }),
+  );
   const needed = isInsert(target) ? [...table.columns.keys()] : table.needed;
   const lease = await (value && cache.leaseOnce(value, table.columns, needed))?.catch((error: unknown) => {
     inputs.release();
@@ -252,7 +242,7 @@ async function runOn(
     text,
     {
       setup: `${inputs.setup}\n${lease?.inline?.setup ?? ""}${setup}`,
-      rows: lease?.inline?.rows,
+      rows: [...(inputs.rows ?? []), ...(lease?.inline ? [lease.inline] : [])],
       definition,
       fill,
       release,

@@ -40,6 +40,7 @@ import { positionsIn, type TableShape } from "../tables/table-shape.ts";
 import { verify } from "../tables/verify.ts";
 import { needsKey } from "../text/check-statement.ts";
 import { atomically, type ChangeSnapshot } from "../transaction/guarded-writes.ts";
+import type { GeneratedValues } from "./generated-values.ts";
 
 export class TableWriter {
   readonly shape: TableShape;
@@ -229,6 +230,28 @@ export class TableWriter {
     this.hasBegunWrite = true;
     await this.#snapshot.write(overwritten, write);
     this.#snapshot.written.add(this.#key);
+  }
+}
+
+/**
+ * @param rows the new ones among those that `write` writes
+ * @returns false if a generated value is taken, so that the statement has to run again (SQ-18)
+ */
+export async function writeUnlessTaken(
+  writer: TableWriter,
+  generated: GeneratedValues,
+  rows: RecordBatch,
+  write: () => Promise<void>,
+): Promise<boolean> {
+  try {
+    await write();
+    return true;
+  } catch (error) {
+    // Only a duplicate has an index. It is found before anything is written.
+    const isTaken =
+      isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && "index" in error && generated.mayCollide;
+    if (isTaken && (await generated.dropTaken(await writer.colliding(rows)))) return false;
+    throw error;
   }
 }
 

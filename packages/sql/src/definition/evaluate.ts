@@ -6,7 +6,7 @@ import { fittedFrom } from "../batches/fitted.ts";
 import { exactExpression } from "../change/exact-assignments.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import type { ColumnDefinition } from "../parse/definition.ts";
-import { type Inputs, openInputs, valueOfRows } from "../query/inputs.ts";
+import { type Inputs, openInputs } from "../query/inputs.ts";
 import { pathOf } from "../query/planned-table.ts";
 import { runQuery } from "../query/run-query.ts";
 import { SqlError } from "../sql-error.ts";
@@ -63,7 +63,7 @@ export async function columnOf(
       : [
           (await openInputs(context.cache, context.snapshot, [planned], {
             isQuery: false,
-            given: valueOfRows(rows),
+            given: new Map([[planned.ref, rows]]),
           }))!,
           pathOf(planned),
         ];

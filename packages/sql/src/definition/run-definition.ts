@@ -1,10 +1,12 @@
 /** Runs the statements that define tables, as writes of the transaction. */
 import { concatBatches } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, verifyReferences } from "@khonsu/core/tables";
+import { emptyBatchOf, type Flow, verifyReferences, wait } from "@khonsu/core/tables";
 import { batchFromColumns } from "../batches/fitted.ts";
 import type { ChangeContext } from "../change/run-change.ts";
 import type { Action, CreateTable, Definition, Dropping, Path } from "../parse/definition.ts";
+import { GivenBatch } from "../query/given.ts";
+import { type OpenPlan, openPlan } from "../query/open-plan.ts";
 import { openQuery } from "../query/open-query.ts";
 import { planStatement } from "../query/plan.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
@@ -120,12 +122,25 @@ async function rowsOfQuery(
   query: string,
   parameters: RecordBatch | undefined,
 ): Promise<RecordBatch> {
-  const { engine, snapshot, signal } = context;
-  const plan = () => planStatement(engine, snapshot, query, signal, true);
+  const { engine, cache, snapshot, signal } = context;
+  const given = new GivenBatch(parameters, signal);
+  function* planned(): Flow<OpenPlan> {
+    return yield* openPlan(
+      snapshot,
+      yield* wait(planStatement(engine, snapshot, query, signal, true)),
+      given,
+      false,
+    );
+  }
   const {
     plan: { tables },
     result,
-  } = await openQuery(context, work, { snapshot, signal }, plan, () => parameters);
+  } = await openQuery(
+    { get: async () => ({ engine, cache }) },
+    work,
+    { snapshot, signal },
+    { planned, given, keepsTimeUnits: false },
+  );
   if (result === undefined) throw invalid("Syntax error: expected a query after AS");
   const batches: RecordBatch[] = [];
   for await (const batch of result) batches.push(batch);

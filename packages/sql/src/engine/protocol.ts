@@ -2,8 +2,11 @@
  * The messages between the library and the engine's process. Rows and schemas are sent as Arrow streams.
  */
 
-/** The table for rows that are sent with a statement. */
-export const INLINE_TABLE = "khonsu:rows";
+/** Rows that are sent with a statement, for a table that its setup creates. */
+export interface InlineRows {
+  readonly table: string;
+  readonly rows: Uint8Array;
+}
 
 export interface Requests {
   /** Opens the engine. `catalog` is the database for cached tables. */
@@ -12,7 +15,9 @@ export interface Requests {
   readonly plan: PlanRequest;
   /** Binds a query, to find the columns of its result that have the type VARIANT. */
   readonly variants: PlanRequest;
-  /** Parses a statement that the engine has planned. */
+  /** Gives the complete parse tree of a statement that the engine has planned. */
+  readonly tree: { readonly text: string };
+  /** Summarizes the tree of such a statement, however long it is. */
   readonly outline: OutlineRequest;
   /** Runs statements that this package wrote. */
   readonly exec: { readonly sql: string };
@@ -28,8 +33,7 @@ export interface Requests {
     /** One statement of the user that defines a table. It runs between `setup` and `text`. */
     readonly definition?: string | undefined;
     readonly parameters?: Uint8Array | undefined;
-    /** Rows for `INLINE_TABLE`, which `setup` creates. */
-    readonly rows?: Uint8Array | undefined;
+    readonly rows?: readonly InlineRows[] | undefined;
     /** Statements that fill tables of `setup`. They run after `rows` are added. */
     readonly fill?: string | undefined;
     /** Changes of cached tables that only this statement sees. It must be a query. */
@@ -44,6 +48,8 @@ export interface Responses {
   readonly plan: PlanResponse;
   /** Their positions; none if the query cannot be bound. */
   readonly variants: readonly number[];
+  /** As JSON, which `statementIn` reads. */
+  readonly tree: string;
   /** Undefined if the engine has no parse tree for this kind of statement. */
   readonly outline: Outline | undefined;
   readonly exec: undefined;

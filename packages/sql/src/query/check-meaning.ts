@@ -5,12 +5,12 @@
 import type { Engine } from "../engine/engine.ts";
 import type { NameUse, Outline } from "../engine/protocol.ts";
 import type { SqlError } from "../sql-error.ts";
+import { isSame, nameIn } from "../tables/names.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { isName, isSameName, tableAt } from "../text/clauses.ts";
 import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
 import { isWord, type Token } from "../text/tokens.ts";
-
-import { isSame, nameIn, type PlannedTable, type PlannedTarget } from "./planned-table.ts";
+import type { PlannedTable, PlannedTarget } from "./planned-table.ts";
 
 export const ROWID = "rowid";
 

@@ -19,7 +19,6 @@ export interface EngineOptions {
 export interface Running {
   readonly engine: Engine;
   readonly cache: TableCache;
-  readonly plans: PlanCache;
 }
 
 /** The share of the engine's memory that cached columns may use. */
@@ -34,6 +33,8 @@ const IDLE_CHECKS = 10;
 const GROWTH_MIN = 1.5;
 
 export class EngineHost {
+  /** They outlast the engine, which most of their statements do not need. */
+  readonly plans: PlanCache = new PlanCache(async () => (await this.get()).engine);
   readonly #options: EngineOptions;
   #running: Promise<Running> | undefined;
 
@@ -60,7 +61,7 @@ export class EngineHost {
     const memoryBytes = engineBytes(processMemory(), wanted);
     const engine = await Engine.start({ memoryBytes, threads });
     keepWithinBudget(engine, memoryBytes, wanted);
-    return { engine, plans: new PlanCache(engine), cache: new TableCache(engine, memoryBytes * CACHE_SHARE) };
+    return { engine, cache: new TableCache(engine, memoryBytes * CACHE_SHARE) };
   }
 }
 

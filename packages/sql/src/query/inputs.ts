@@ -3,10 +3,11 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { PartitionFilter } from "@khonsu/core/tables";
 import { standIn } from "../engine/column-not-loaded.ts";
-import type { Patch } from "../engine/protocol.ts";
+import type { InlineRows, Patch } from "../engine/protocol.ts";
 import { columnsOf, sameColumns } from "../tables/columns.ts";
 import { copiedValue } from "../tables/engine-rows.ts";
 import type { Lease } from "../tables/lease.ts";
+import type { TableRef } from "../tables/names.ts";
 import { leasePartitions } from "../tables/partition-leases.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import type { TableCache } from "../tables/table-cache.ts";
@@ -20,8 +21,8 @@ export interface Inputs {
   readonly setup: string;
   /** A statement of the user that defines a table. It runs after `setup`. */
   readonly definition?: string | undefined;
-  /** A few rows that are sent with the statement instead of being cached. `setup` creates their table. */
-  readonly rows?: Uint8Array | undefined;
+  /** A few rows that are sent with the statement instead of being cached. `setup` creates their tables. */
+  readonly rows?: readonly InlineRows[] | undefined;
   /** Statements that run after `setup`, on every execution. */
   readonly fill?: string | undefined;
   /** Changes of the cached tables that only this statement sees. */
@@ -52,9 +53,9 @@ export function valueOfRows(rows: RecordBatch): TableValue {
 
 interface InputOptions {
   readonly isQuery: boolean;
-  readonly within?: (table: PlannedTable) => PartitionFilter;
-  /** Rows already found by key or index, which replace the statement's only table. */
-  readonly given?: TableValue | undefined;
+  readonly within?: (table: PlannedTable) => PartitionFilter | undefined;
+  /** Rows that replace some of the tables. */
+  readonly given?: ReadonlyMap<TableRef, RecordBatch> | undefined;
 }
 
 /**
@@ -74,11 +75,16 @@ export async function openInputs(
   };
   try {
     const setup: string[] = [];
-    for (const table of tables) {
+    const isGiven = ({ ref }: PlannedTable) => Number(given?.has(ref) ?? false);
+    for (const table of tables.toSorted((a, b) => isGiven(a) - isGiven(b))) {
       const { columns, needed } = table;
-      const lease = given
-        ? await cache.leaseOnce(given, columns, needed)
-        : await leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables), within?.(table));
+      const rows = given?.get(table.ref);
+      // A transaction of the engine cannot both take rows and patch the copy of another table (SQ-15).
+      const lease = await (rows === undefined
+        ? leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables), within?.(table))
+        : leases.some(({ patches }) => patches?.length)
+          ? cache.lease(valueOfRows(rows), columns, needed)
+          : cache.leaseOnce(valueOfRows(rows), columns, needed, `khonsu:rows:${leases.length}`));
       if (lease === undefined) {
         release();
         return undefined;
@@ -89,7 +95,12 @@ export async function openInputs(
       );
     }
     const patches = leases.flatMap((lease) => lease.patches ?? []);
-    return { setup: setup.join("\n"), rows: leases[0]?.inline?.rows, patches, release };
+    return {
+      setup: setup.join("\n"),
+      rows: leases.flatMap(({ inline }) => inline ?? []),
+      patches,
+      release,
+    };
   } catch (error) {
     release();
     throw error;

@@ -2,45 +2,50 @@
  * Plans a statement. The engine binds it against empty tables and reports the first missing table. That table
  * is looked up in the store, and the engine tries again.
  */
+import { isKhonsuError } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { MissingTable, Scan, StatementKind } from "../engine/protocol.ts";
+import type { PlanRequest, StatementKind } from "../engine/protocol.ts";
 import type { ParameterUse } from "../parameters.ts";
 import type { Definition } from "../parse/definition.ts";
 import { parseDefinition } from "../parse/parse-definition.ts";
+import type { NamedTable } from "../planner/statement.ts";
 import { SqlError } from "../sql-error.ts";
-import { definitionOf } from "../tables/columns.ts";
-import { INFORMATION, LIST, refOf } from "../tables/names.ts";
-import { similarRef } from "../tables/similar-ref.ts";
+import { INFORMATION, isSame, LIST, nameIn } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
-import { constraintsOf, readShape, visibleConstraints } from "../tables/table-shape.ts";
-import { type ChangeTarget, changeTarget } from "../text/change-target.ts";
-import { checkSize, checkStatement, checkText, isShowTables, needsKey } from "../text/check-statement.ts";
-import { type Condition, conditionsOf } from "../text/conditions.ts";
-import { edited, positionBefore } from "../text/edits.ts";
+import { visibleConstraints } from "../tables/table-shape.ts";
+import { changeTarget, withNullParameters } from "../text/change-target.ts";
+import {
+  checkSize,
+  checkStatement,
+  checkText,
+  explainedIndex,
+  isShowTables,
+  needsKey,
+} from "../text/check-statement.ts";
+import { type Edit, edited, positionBefore } from "../text/edits.ts";
+import { lockingClauses } from "../text/locking-clauses.ts";
 import { numericCasts } from "../text/numeric-casts.ts";
 import { inEngineSpelling } from "../text/postgres-spelling.ts";
 import { storedParameters } from "../text/stored-parameters.ts";
-import { hasQueryFunction, readsUnnamedColumns } from "../text/target-use.ts";
-import { isSymbol, isWord, nameAt, type Token, tokensOf } from "../text/tokens.ts";
-import { quotedName } from "../values/quote.ts";
+import { hasQueryFunction } from "../text/target-use.ts";
+import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
+import type { Scalar } from "../values/scalar.ts";
 import { checkedOutline } from "./check-meaning.ts";
-import { type DirectStatement, parseDirect } from "./direct/parse-direct.ts";
+import { describeRoute, EXPLAIN_SCHEMA } from "./explain.ts";
 import { findDurations } from "./find-durations.ts";
-import { joinFilters } from "./join-filters.ts";
-import {
-  isSame,
-  nameIn,
-  type PlannedTable,
-  type PlannedTarget,
-  pathOf,
-  positionsOf,
-  schemaFor,
-} from "./planned-table.ts";
+import { addNamedTables, emptyTables, findTable, missingName } from "./find-tables.ts";
+import { constraintColumns } from "./named-constraint.ts";
+import { asTarget, scansAgain, whole, withScans } from "./needed-columns.ts";
+import type { PlannedTable, PlannedTarget } from "./planned-table.ts";
+import { ENGINE_ONLY, type Route, routeOf } from "./route.ts";
 import { scratchForm } from "./scratch-form.ts";
 
 export interface Plan extends ParameterUse {
+  /** The statement as the caller has written it. */
+  readonly given: string;
+  /** The statement for the engine. */
   readonly text: string;
   readonly kind: StatementKind;
   readonly schema: Schema;
@@ -51,15 +56,14 @@ export interface Plan extends ParameterUse {
   readonly tables: readonly PlannedTable[];
   /** The target table of a change. */
   readonly target: PlannedTarget | undefined;
-  /** The conditions on the rows of the statement's only table. */
-  readonly conditions: readonly Condition[];
-  /** Set if the statement is simple enough to run without the engine. */
-  readonly direct?: DirectStatement | undefined;
+  readonly route: Route;
+  /** Whether it had FOR UPDATE or the like. */
+  readonly locksRows?: boolean | undefined;
+  /** For EXPLAIN: the description of the route, and whether the engine's plan is left out. */
+  readonly explanation?: { readonly text: string; readonly isAlone: boolean } | undefined;
   /** The statement, if it creates, changes or drops a table or an index. */
   readonly definition?: Definition | undefined;
 }
-
-type Found = Omit<PlannedTable, "needed" | "isRead">;
 
 /** Each attempt creates all tables found so far, so finding many of them one by one takes quadratic time. */
 const TABLES_BEFORE_GUESS = 16;
@@ -77,11 +81,22 @@ export async function planStatement(
 ): Promise<Plan> {
   checkText(text);
   const tokens = tokensOf(text);
-  if (isShowTables(tokens)) return planStatement(engine, snapshot, SHOW_TABLES, signal);
-  if (tokens.some((_, i) => isInformationSchema(tokens, i)))
-    return planStatement(engine, snapshot, withOwnCatalog(text, tokens), signal, isStored);
+  const planAs = async (other: string, extra?: Partial<Plan>): Promise<Plan> => ({
+    ...(await planStatement(engine, snapshot, other, signal, isStored)),
+    ...extra,
+    given: text,
+  });
+  const planWith = (edits: readonly Edit[], extra?: Partial<Plan>) =>
+    planAs(edited(text, edits), extra).catch((error: unknown) => {
+      if (!(error instanceof SqlError) || error.position === undefined) throw error;
+      throw new SqlError(error.code, error.message, { position: positionBefore(edits, error.position) });
+    });
+  if (isShowTables(tokens)) return planAs(SHOW_TABLES);
+  if (tokens.some((_, i) => isInformationSchema(tokens, i))) return planAs(withOwnCatalog(text, tokens));
   const respelled = inEngineSpelling(text, tokens);
-  if (respelled !== undefined) return planStatement(engine, snapshot, respelled, signal, isStored);
+  if (respelled !== undefined) return planAs(respelled);
+  const locking = lockingClauses(tokens);
+  if (locking.length > 0) return planWith(locking, { locksRows: true });
   checkSize(tokens);
   const definition = parseDefinition(text, tokens);
   if (definition !== undefined) {
@@ -89,6 +104,7 @@ export async function planStatement(
     const inner = query === undefined ? undefined : await planStatement(engine, snapshot, query, signal);
     const [schema, parameters] = [new Schema([]), inner?.parameters ?? new Schema([])];
     return {
+      given: text,
       text,
       kind: "other",
       schema,
@@ -98,30 +114,27 @@ export async function planStatement(
       stored: [],
       tables: [],
       target: undefined,
-      conditions: [],
+      route: ENGINE_ONLY,
       definition,
     };
   }
   checkStatement(tokens);
+  const explained = await explainedPlan(engine, snapshot, text, tokens, signal);
+  if (explained?.explanation?.isAlone) return explained;
   const target = changeTarget(text, tokens);
   const casts = numericCasts(tokens, isStored || target !== undefined);
-  if (casts.length > 0)
-    return planStatement(engine, snapshot, edited(text, casts), signal).catch((error: unknown) => {
-      if (!(error instanceof SqlError) || error.position === undefined) throw error;
-      throw new SqlError(error.code, error.message, { position: positionBefore(casts, error.position) });
-    });
+  if (casts.length > 0) return planWith(casts);
+  const constraint = target && (await constraintColumns(tokens, () => findTable(snapshot, target.parts)));
+  if (constraint !== undefined) return planWith([constraint]);
   const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
-  const found: Found[] = [];
+  const found: NamedTable[] = [];
   for (;;) {
-    const response = await engine.call(
-      "plan",
-      {
-        setup: emptyTables(found, target?.resolves === true),
-        text: target ? target.text + suffix : text,
-        returns: suffix !== "",
-      },
-      signal,
-    );
+    const request = {
+      setup: emptyTables(found, target?.resolves === true),
+      text: target ? target.text + suffix : text,
+      returns: suffix !== "",
+    };
+    const response = await engine.call("plan", request, signal);
     if (!("missing" in response)) {
       const { kind, scans, isSchemaKnown, untyped } = response;
       const parameters = schemaFrom(response.parameters);
@@ -131,10 +144,7 @@ export async function planStatement(
       // TRY would turn the failure of a column that is not loaded into null (SQ-1).
       const mayHideFailure = hasQueryFunction(tokens) || tokens.some(({ text }) => /^try$/i.test(text));
       const isReadAgain = target !== undefined && scansAgain(target, scans ?? []);
-      const conditions = found.length === 1 && !isReadAgain ? conditionsOf(text, tokens) : [];
-      const joined = found.length > 1 ? joinFilters(text, tokens, found) : undefined;
-      const filtered = found.map((table) => ({ ...table, filters: joined ? joined.get(table) : conditions }));
-      const tables = filtered.map((table) =>
+      const tables = found.map((table) =>
         target !== undefined && isSame(table, nameIn(target.parts))
           ? isReadAgain
             ? whole(table)
@@ -153,18 +163,30 @@ export async function planStatement(
       const outline = await checkedOutline(engine, { text, tables, target: own }, tokens, signal);
       const form = own && outline && (await scratchForm(engine, own, tables, outline, signal));
       const schema = schemaFrom(response.schema);
+      const result =
+        untyped.length === 0
+          ? isSchemaKnown
+            ? schema
+            : undefined
+          : await resultWithNulls(engine, request, signal);
+      const accepted = { text, tables, target: own, parameters, untyped, result };
+      const route = isWord(tokens[0], "explain")
+        ? ENGINE_ONLY
+        : await routeOf(engine, accepted, tokens, signal);
       return {
+        given: text,
         text,
         kind: kind === "query" && target !== undefined ? "other" : kind,
-        schema,
+        // The result of a direct statement depends on no parameter.
+        schema: route.direct ? result! : schema,
         durations: kind === "query" ? await findDurations(engine, text, tables, schema, signal) : undefined,
-        isSchemaKnown,
+        isSchemaKnown: isSchemaKnown || route.direct !== undefined,
         parameters,
         untyped,
         stored: target === undefined || target.kind === "delete" ? [] : storedParameters(tokens),
         tables,
-        conditions,
-        direct: tables.length === 1 ? parseDirect(text, tokens, tables[0]!.columns) : undefined,
+        route,
+        explanation: explained?.explanation,
         target: own && { ...own, form },
       };
     }
@@ -183,34 +205,59 @@ export async function planStatement(
   }
 }
 
-/** Adds the tables named after FROM or JOIN. A name that means something else only costs a read. */
-async function addNamedTables(snapshot: Snapshot, tokens: readonly Token[], found: Found[]): Promise<void> {
-  const isListed = (token: Token | undefined) =>
-    isWord(token, "with") || isWord(token, "recursive") || isSymbol(token, ",");
-  // Among these are all names of common table expressions.
-  const own = new Set(tokens.flatMap(({ text }, i) => (isListed(tokens[i - 1]) ? text.toLowerCase() : [])));
-  for (const [i, token] of tokens.entries()) {
-    if (!(isWord(token, "from") || isWord(token, "join")) || tokens[i + 1]?.kind === "string") continue;
-    const { parts } = nameAt(tokens, i + 1);
-    if (parts.length === 0 || parts.length > 2 || isReserved(parts)) continue;
-    if (parts.length === 1 && own.has(parts[0]!.toLowerCase())) continue;
-    const [name, ref] = [nameIn(parts), refOf(parts)];
-    if (ref.key === undefined || found.some((table) => isSame(table, name))) continue;
-    const shape = await readShape(snapshot, ref);
-    if (shape !== undefined) found.push({ ...name, ref, ...shape });
+/**
+ * The engine stops binding a statement at a parameter whose type it cannot infer, such as that of `= ANY(?)`.
+ *
+ * @returns the columns of the result if the engine accepts the statement with null for each parameter
+ */
+async function resultWithNulls(
+  engine: Engine,
+  request: PlanRequest,
+  signal: AbortSignal | undefined,
+): Promise<Schema | undefined> {
+  const text = withNullParameters(request.text, tokensOf(request.text));
+  try {
+    const response = await engine.call("plan", { ...request, text }, signal);
+    return "missing" in response || !response.isSchemaKnown ? undefined : schemaFrom(response.schema);
+  } catch (error) {
+    if (isKhonsuError(error, "KHONSU_SQL_INVALID") || isKhonsuError(error, "KHONSU_SQL_UNSUPPORTED"))
+      return undefined;
+    throw error;
   }
 }
 
-/**
- * The plan of a direct statement for a text that differs only in its literals; undefined if it is not one.
- */
-export function withLiterals(plan: Plan, text: string, tokens: readonly Token[]): Plan | undefined {
-  const direct = parseDirect(text, tokens, plan.tables[0]!.columns);
-  if (direct === undefined) return undefined;
-  const conditions = conditionsOf(text, tokens);
-  const table = { ...plan.tables[0]!, filters: conditions };
-  const target = plan.target && { ...changeTarget(text, tokens)!, table };
-  return { ...plan, text, direct, tables: [table], target, conditions };
+/** The plan for a text that differs only in its literals, which its route has read. */
+export function withLiterals(
+  plan: Plan,
+  text: string,
+  tokens: readonly Token[],
+  literals: readonly Scalar[],
+): Plan {
+  const target = plan.target && { ...changeTarget(text, tokens)!, table: plan.target.table };
+  return { ...plan, given: text, text, route: { ...plan.route, literals }, target };
+}
+
+/** The plan that describes the route of a statement after a plain EXPLAIN. Undefined for any other text. */
+async function explainedPlan(
+  engine: Engine,
+  snapshot: Snapshot,
+  text: string,
+  tokens: readonly Token[],
+  signal: AbortSignal | undefined,
+): Promise<Plan | undefined> {
+  const first = explainedIndex(tokens) === 1 ? tokens[1] : undefined;
+  if (first === undefined) return undefined;
+  const inner = await planStatement(engine, snapshot, text.slice(first.start).padStart(text.length), signal);
+  // The engine's plan would not be the one that runs, and for a change it is one of a scratch table.
+  const isAlone = inner.route.direct !== undefined || inner.kind !== "query";
+  const explanation = { text: describeRoute(inner.route, inner.tables), isAlone };
+  const result = {
+    kind: "query",
+    schema: EXPLAIN_SCHEMA,
+    isSchemaKnown: true,
+    durations: undefined,
+  } as const;
+  return { ...inner, ...result, given: text, text, target: undefined, route: ENGINE_ONLY, explanation };
 }
 
 function withOwnCatalog(text: string, tokens: readonly Token[]): string {
@@ -229,106 +276,8 @@ function isInformationSchema(tokens: readonly Token[], at: number): boolean {
 
 const SHOW_TABLES = `SELECT * FROM ${LIST} ORDER BY ALL`;
 
-/** Schemas that the engine reserves. */
-const TAKEN = ["information_schema", "pg_catalog", "system", "temp"];
-
-function isReserved(parts: readonly string[]): boolean {
-  return parts.length > 1 && TAKEN.includes(parts[0]!.toLowerCase());
-}
-
-async function findTable(snapshot: Snapshot, parts: readonly string[]): Promise<Found> {
-  if (isReserved(parts)) {
-    const better = quotedName(parts.join("/"));
-    throw new SqlError(
-      "KHONSU_TABLE_ABSENT",
-      `The schema ${parts[0]} is the engine's: write ${better} for the key`,
-    );
-  }
-  const written = refOf(parts);
-  const exact = await readShape(snapshot, written);
-  const ref = exact === undefined ? await similarRef(snapshot, written) : written;
-  return { ...nameIn(parts), ref, ...(exact ?? (await readShape(snapshot, ref))!) };
-}
-
-function emptyTables(found: readonly Found[], hasConstraints: boolean): string {
-  return found
-    .map((table) => {
-      const parts = [...table.columns.map(definitionOf), ...(hasConstraints ? constraintsOf(table) : [])];
-      return `${schemaFor(table)}CREATE TABLE ${pathOf(table)} (${parts.join(", ")});`;
-    })
-    .join("\n");
-}
-
-function missingName(
-  tokens: readonly Token[],
-  { position, name }: MissingTable,
-): readonly string[] | undefined {
-  const isMeant = (parts: readonly string[]) => [parts[0], parts.at(-1), parts.join(".")].includes(name);
-  const at = tokens.findIndex(({ start }) => position !== undefined && start >= position);
-  const { parts: atPosition } = nameAt(tokens, at);
-  if (isMeant(atPosition)) return atPosition;
-  // The position is missing, or too low because the engine has counted a Unicode space as one byte.
-  for (let index = Math.max(at, 0); index < tokens.length; ) {
-    const { next, parts } = nameAt(tokens, index);
-    if (isMeant(parts)) return parts;
-    index = Math.max(next, index + 1);
-  }
-  // Within PIVOT the position can be too high.
-  const before = tokens.findIndex(
-    (_, index) => !isSymbol(tokens[index - 1], ".") && isMeant(nameAt(tokens, index).parts),
-  );
-  if (before >= 0) return nameAt(tokens, before).parts;
-  return atPosition.length > 0 ? atPosition : undefined;
-}
-
 /** The plan with every column of every table, for a statement that has read more than was planned. */
 export function withAllColumns(plan: Plan): Plan {
   const tables = plan.tables.map((table) => (table === plan.target?.table ? table : whole(table)));
   return { ...plan, tables };
-}
-
-function whole(table: Found): PlannedTable {
-  return { ...table, needed: [...table.columns.keys()], isRead: true };
-}
-
-/** A macro or an escaped string can read the target although no token has its name. */
-function scansAgain({ kind, parts, resolves }: ChangeTarget, scans: readonly Scan[]): boolean {
-  const own = kind === "update" || kind === "delete" || resolves ? 1 : 0;
-  return scans.filter((scan) => isSame(scan, nameIn(parts))).length > own;
-}
-
-/** The target is copied before the statement runs, so a missing column could not fail on use (SQ-2). */
-function asTarget(
-  table: Found,
-  { kind, nameIndex, returning, resolves }: ChangeTarget,
-  tokens: readonly Token[],
-): PlannedTable {
-  const columns = table.columns.map(({ name }) => name);
-  // Without a subquery, DO UPDATE sees only the colliding row.
-  const isInsert = kind === "insert" || kind === "upsert";
-  const own = tokens.findIndex(
-    (token, i) => resolves && isWord(token, "do") && isWord(tokens[i + 1], "update"),
-  );
-  const hasSubquery = tokens.slice(own).some((token) => isWord(token, "from"));
-  if (readsUnnamedColumns(own < 0 || hasSubquery ? tokens : tokens.slice(0, own), nameIndex, columns))
-    return whole(table);
-  if (!isInsert && returning !== undefined) return whole(table);
-  if (isInsert) return { ...table, needed: [], isRead: false };
-  const names = tokens.map((token) => token.text);
-  return { ...table, needed: positionsOf(table.columns, names), isRead: true };
-}
-
-/** @param names columns with these names are needed even if no scan lists them */
-function withScans(table: Found, scans: readonly Scan[], names: readonly string[]): PlannedTable {
-  const own = scans.filter((scan) => isSame(scan, table));
-  const wanted = own.flatMap((scan) => scan.columns);
-  // A struct of which only a part is needed is named with that part.
-  const matches = (each: string, name: string) => each === name || each.startsWith(`${name}.`);
-  // The engine reports a name with a line break as two names.
-  const isClear = wanted.every((each) => table.columns.some(({ name }) => matches(each, name)));
-  const named = new Set(positionsOf(table.columns, names));
-  const needed = table.columns.flatMap(({ name }, i) =>
-    !isClear || named.has(i) || wanted.some((each) => matches(each, name)) ? [i] : [],
-  );
-  return { ...table, needed, isRead: true };
 }

@@ -3,7 +3,6 @@ import type { Column } from "../tables/columns.ts";
 import { MAIN, type TableName, type TableRef } from "../tables/names.ts";
 import type { TableShape } from "../tables/table-shape.ts";
 import type { ChangeTarget } from "../text/change-target.ts";
-import type { Condition } from "../text/conditions.ts";
 import { quotedName } from "../values/quote.ts";
 
 /** A table as a statement names it. */
@@ -15,8 +14,6 @@ export interface PlannedTable extends TableName, TableShape {
   readonly isRead: boolean;
   /** The positions of columns that the statement gets as the engine's copy holds them. */
   readonly raw?: readonly number[] | undefined;
-  /** Rows that fail one of these do not affect the statement, so their partitions are not read. @internal */
-  readonly filters?: readonly Condition[] | undefined;
 }
 
 export type PlannedTarget = ChangeTarget & {
@@ -37,15 +34,6 @@ export interface ScratchForm {
   readonly isRedirected: boolean;
   /** Whether RETURNING could reach the extra column. */
   readonly returnsRow: boolean;
-}
-
-export function nameIn(parts: readonly string[]): TableName {
-  return parts.length === 1 ? { schema: MAIN, name: parts[0]! } : { schema: parts[0]!, name: parts[1]! };
-}
-
-/** Names in SQL are case-insensitive. */
-export function isSame(a: TableName, b: TableName): boolean {
-  return a.schema.toLowerCase() === b.schema.toLowerCase() && a.name.toLowerCase() === b.name.toLowerCase();
 }
 
 export function schemaFor({ schema }: TableName): string {

@@ -35,7 +35,7 @@ const MICROS = { [TimeUnit.SECOND]: 1_000_000n, [TimeUnit.MILLISECOND]: 1000n };
 /** @returns undefined if the result has no column to convert */
 export function storedUnits(plan: Plan): StoredUnits | undefined {
   const [table, other] = plan.tables;
-  if (plan.kind !== "query" || table === undefined) return undefined;
+  if (plan.kind !== "query" || plan.explanation !== undefined || table === undefined) return undefined;
   const types = table.schemaOfRows.fields.map(({ type }) => targetOf(type));
   const names = table.columns.map(({ name }) => name);
   const hasUnits = other === undefined && types.some((type) => type !== undefined);

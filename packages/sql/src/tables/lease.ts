@@ -1,5 +1,5 @@
 /** The tables of the engine that a statement holds while it runs. */
-import type { Patch } from "../engine/protocol.ts";
+import type { InlineRows, Patch } from "../engine/protocol.ts";
 
 /** A table that does not change until it is released. */
 export interface Lease {
@@ -9,7 +9,7 @@ export interface Lease {
   readonly position: string;
   readonly columns: ReadonlySet<number>;
   /** Rows to send with the statement, and the SQL that creates their table. */
-  readonly inline?: { readonly setup: string; readonly rows: Uint8Array } | undefined;
+  readonly inline?: (InlineRows & { readonly setup: string }) | undefined;
   /** Changes of the table that the statement has to make first. Only `columns` get their new values. */
   readonly patches?: readonly Patch[] | undefined;
   release(): void;

@@ -54,6 +54,15 @@ export function nameOf(key: string): TableName {
   return schema === "" || name === "" || schema === MAIN ? { schema: MAIN, name: key } : { schema, name };
 }
 
+export function nameIn(parts: readonly string[]): TableName {
+  return parts.length === 1 ? { schema: MAIN, name: parts[0]! } : { schema: parts[0]!, name: parts[1]! };
+}
+
+/** Names in SQL are case-insensitive. */
+export function isSame(a: TableName, b: TableName): boolean {
+  return a.schema.toLowerCase() === b.schema.toLowerCase() && a.name.toLowerCase() === b.name.toLowerCase();
+}
+
 /** `public/t` for `t`, and the reverse. A name that is no table's may mean this key (SQ-19). */
 export function counterpartOf(key: string): string | undefined {
   return key.includes("/") ? /^public\/([^/]+)$/i.exec(key)?.[1] : `public/${key}`;

@@ -7,7 +7,7 @@ import { type BatchTable, internalsOf, type TableDifference, type TableVersion }
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
-import { INLINE_TABLE, type Patch } from "../engine/protocol.ts";
+import type { Patch } from "../engine/protocol.ts";
 import { type Column, columnsOf, sameColumns } from "./columns.ts";
 import { engineColumns, PIECE_BYTES, selected } from "./engine-rows.ts";
 import { type Lease, unionOf } from "./lease.ts";
@@ -186,17 +186,22 @@ export class TableCache {
     }
   }
 
-  /** As `lease`, for the only table of a statement whose rows are not cached. */
-  async leaseOnce(value: TableValue, columns: readonly Column[], wanted: readonly number[]): Promise<Lease> {
+  /** As `lease`, for rows that are not cached. @param table a name that no other one of the statement has */
+  async leaseOnce(
+    value: TableValue,
+    columns: readonly Column[],
+    wanted: readonly number[],
+    table = "khonsu:rows",
+  ): Promise<Lease> {
     const [batch, other] = value.batches;
     const isOne = (value.identity ?? value.parts) === undefined && wanted.length > 0 && other === undefined;
     if (!isOne || batch!.data.byteLength > INLINE_BYTES_MAX) return this.lease(value, columns, wanted);
-    const setup = `CREATE TABLE "${INLINE_TABLE}" (${engineColumns(columns, wanted)});`;
-    const inline = { setup, rows: batchBytes(selected(batch!, columns, wanted)) };
+    const setup = `CREATE TABLE "${table}" (${engineColumns(columns, wanted)});`;
+    const inline = { setup, table, rows: batchBytes(selected(batch!, columns, wanted)) };
     // The ids of rows that are not committed do not begin at 0.
     const position = "row_number() OVER () - 1";
     return {
-      source: `main."${INLINE_TABLE}"`,
+      source: `main."${table}"`,
       position,
       columns: new Set(wanted),
       inline,

@@ -1,6 +1,7 @@
 /** What a statement needs to know of a table before it reads rows: columns, key and indexes. */
-import type { TransactionContext } from "@khonsu/core";
+import type { MaybePromise, TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
+import { andThen } from "@khonsu/core/internal";
 import {
   type BatchTable,
   type IndexDefinition,
@@ -39,14 +40,26 @@ export function noteShapesRead(tx: TransactionContext): void {
 
 /** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
-  snapshot.reads?.push(ref);
   const table = ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(ref.key);
-  const metadata = await table?.metadata();
-  if (metadata !== undefined && snapshot.isImplicit !== true)
-    seenTables.set(snapshot.tx, (seenTables.get(snapshot.tx) ?? new Map()).set(ref.key, table));
+  const metadata = table && (await readMetadata(snapshot, ref, table));
+  if (table === undefined) snapshot.reads?.push(ref);
   if (metadata !== undefined) return cachedShapeOf(metadata);
   const schema = ref.isList ? catalogSchema(ref.view) : (await readValue(snapshot, ref))?.schema;
   return schema && { schemaOfRows: schema, columns: columnsOf(schema), metadata, constraints: [] };
+}
+
+/** As `readShape`, for one key. */
+export function readMetadata(
+  { tx, reads, isImplicit }: Snapshot,
+  ref: TableRef,
+  table: BatchTable,
+): MaybePromise<TableMetadata | undefined> {
+  reads?.push(ref);
+  if (isImplicit === true) return table.metadata();
+  return andThen(table.metadata(), (metadata) => {
+    if (metadata !== undefined) seenTables.set(tx, (seenTables.get(tx) ?? new Map()).set(ref.key, table));
+    return metadata;
+  });
 }
 
 /** The versions of a table share their schema object until its columns change. */

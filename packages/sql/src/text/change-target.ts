@@ -105,7 +105,7 @@ export function sourceIndex(tokens: readonly Token[], nameIndex: number): number
   return tokens.findIndex((token, i) => i > at && isSymbol(token, ")")) + 1;
 }
 
-function withNullParameters(text: string, tokens: readonly Token[]): string {
+export function withNullParameters(text: string, tokens: readonly Token[]): string {
   const parts = tokens.map(({ kind, start, end }, i) => {
     const gap = text.slice(tokens[i - 1]?.end ?? start, start);
     return gap + (kind === "parameter" ? " NULL " : text.slice(start, end));

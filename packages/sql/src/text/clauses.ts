@@ -51,6 +51,9 @@ export function isName(token: Token | undefined): token is Token {
 
 /** SQL ignores the case of ASCII letters in names. */
 export function isSameName(a: string, b: string): boolean {
-  const folded = (name: string) => name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
-  return folded(a) === folded(b);
+  return a.length === b.length && (a === b || foldedName(a) === foldedName(b));
+}
+
+export function foldedName(name: string): string {
+  return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }

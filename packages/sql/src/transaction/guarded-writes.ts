@@ -24,7 +24,10 @@ export interface ChangeSnapshot extends WorkSnapshot {
    * @param overwritten what `write` could undo. Empty if it only adds rows, or depends on none.
    * @param write must make its writes before its first `await`, unless the snapshot has `store`
    */
-  readonly write: (overwritten: readonly Overwritten[], write: () => MaybePromise<void>) => Promise<void>;
+  readonly write: (
+    overwritten: readonly Overwritten[],
+    write: () => MaybePromise<void>,
+  ) => MaybePromise<void>;
 }
 
 /**
@@ -54,14 +57,27 @@ export async function atomically(tx: TransactionContext, steps: readonly (() => 
 class Overlapped extends Error {}
 
 /** Runs a change, and runs it again if the program has overlapped it. */
-export async function guarded<R>(
+export function guarded<R>(
+  snapshot: WorkSnapshot,
+  rolledBack: RolledBack | undefined,
+  body: (snapshot: ChangeSnapshot) => MaybePromise<R>,
+): MaybePromise<R> {
+  const { tx, written, store, isImplicit } = snapshot;
+  // With `store`, only SQL writes in the transaction.
+  if (store !== undefined && rolledBack === undefined)
+    return body({ tx, written, store, isImplicit, write: writeAtOnce });
+  return watched(snapshot, rolledBack, body);
+}
+
+const writeAtOnce: ChangeSnapshot["write"] = (_, write) => write();
+
+async function watched<R>(
   { tx, written, store, isImplicit }: WorkSnapshot,
   rolledBack: RolledBack | undefined,
-  body: (snapshot: ChangeSnapshot) => Promise<R>,
+  body: (snapshot: ChangeSnapshot) => MaybePromise<R>,
 ): Promise<R> {
   for (let runs = 0; runs < RUNS_MAX; runs++) {
     if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
-    // With `store`, only SQL writes in the transaction.
     const watch = store === undefined ? internalsOf(tx).watchWrites?.() : undefined;
     const reads: TableRef[] | undefined = watch && [];
     const isRead = (key: string) =>

@@ -1,5 +1,5 @@
 /** Runs work of a session on a snapshot: that of the caller's transaction, or one of its own. */
-import type { IsolationLevel, TransactionContext } from "@khonsu/core";
+import type { IsolationLevel, MaybePromise, TransactionContext } from "@khonsu/core";
 import type { SqlStore } from "../store.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
 import { type ChangeSnapshot, guarded, type RolledBack } from "./guarded-writes.ts";
@@ -23,7 +23,7 @@ export interface SqlCall {
   readonly rolledBack?: RolledBack | undefined;
 }
 
-type Body<R> = (snapshot: WorkSnapshot) => Promise<R>;
+type Body<R> = (snapshot: WorkSnapshot) => MaybePromise<R>;
 
 export class Work {
   readonly store: SqlStore;
@@ -41,16 +41,15 @@ export class Work {
     return inOrder(call, (own) => this.#run(own, true, body), true);
   }
 
-  write<R>(call: SqlCall, body: (snapshot: ChangeSnapshot) => Promise<R>): Promise<R> {
+  write<R>(call: SqlCall, body: (snapshot: ChangeSnapshot) => MaybePromise<R>): Promise<R> {
     return inOrder(call, (own) =>
       this.#run(own, false, (snapshot) => guarded(snapshot, own.rolledBack, body)),
     );
   }
 
   #run<R>({ transaction, tx, snapshot, signal }: SqlCall, readOnly: boolean, body: Body<R>): Promise<R> {
-    if (snapshot !== undefined) return body(snapshot);
-    if (transaction !== undefined) return body(transaction.snapshot);
-    if (tx !== undefined) return body({ tx, written: new Set() });
+    const callers = snapshot ?? transaction?.snapshot ?? (tx && { tx, written: new Set<string>() });
+    if (callers !== undefined) return new Promise((resolve) => resolve(body(callers)));
     const { isolation, store } = this;
     return store.transact((tx) => body({ tx, written: new Set(), store, isImplicit: true }), {
       isolation,

@@ -42,6 +42,13 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
       state.checkWritable(scope);
       operations.write(() => state.tables.checking(key, apply));
     },
+    modify: (start) => {
+      state.checkWritable(scope);
+      return operations.modify(
+        async () => start(),
+        (result) => result,
+      );
+    },
   };
 }
 

@@ -3,7 +3,7 @@ import { appendedDifference, writtenDifference, writtenKeys } from "../../access
 import { Table } from "../../engine/table.ts";
 import { differenceAfter, positionsOfRows, type TableDifference } from "../../engine/table-difference.ts";
 import { batchesOfContents, batchOfContents, contentsOf, type Value } from "../../engine/value.ts";
-import type { BatchAccess, FindRows } from "../../row-api/batch-table.ts";
+import type { BatchAccess, FindRows } from "../../row-api/batch-access.ts";
 import { continueHistory } from "../../table/change-history.ts";
 import type { MergeOperation } from "../../transaction/merge-operation.ts";
 import { noteDependency, readCommitted, readContents, timestampOf } from "../../transaction/reads.ts";
@@ -37,6 +37,10 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     write: (apply) => {
       state.checkWritable(scope);
       apply();
+    },
+    modify: (start) => {
+      state.checkWritable(scope);
+      return start();
     },
   };
 }

@@ -124,9 +124,11 @@ function listValue(list: Vector): Value {
   });
   const certain = items.find((item) => item !== undefined && !guessedLists.has(item));
   const known = certain ?? items.find((item) => item !== undefined);
-  const fallback = duckdb.create_logical_type(
-    list.type.typeId === Type.Utf8 ? duckdb.Type.VARCHAR : duckdb.Type.INTEGER,
-  );
+  // The type of null compares with every other.
+  const fallback =
+    list.type.typeId === Type.Utf8
+      ? duckdb.create_logical_type(duckdb.Type.VARCHAR)
+      : duckdb.get_value_type(duckdb.create_null_value());
   const value = duckdb.create_list_value(
     known === undefined ? fallback : duckdb.get_value_type(known),
     items.map((item) => item ?? duckdb.create_null_value()),

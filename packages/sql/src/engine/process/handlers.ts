@@ -26,6 +26,7 @@ export const handlers: Handlers = {
   },
   plan: (request) => engine().planner.plan(request),
   variants: (request) => engine().planner.variants(request),
+  tree: ({ text }) => engine().planner.tree(text),
   outline: (request) => engine().planner.outline(request),
   exec: ({ sql }) => engine().tables.exec(sql),
   load: ({ table, rows }) => engine().tables.load(table, rows),

@@ -2,66 +2,40 @@
 import duckdb, { type Connection } from "@duckdb/node-bindings";
 import { isSameName } from "../../text/clauses.ts";
 import { QUERY_FUNCTIONS } from "../../text/target-use.ts";
+import { asQuery, BEFORE_STATEMENT, statementIn, type TreeNode } from "../parse-tree.ts";
 import type { NameUse, Outline, OutlineRequest, Source } from "../protocol.ts";
 import { outlineText } from "./outline-text.ts";
 import { readText } from "./read-text.ts";
 
-/** The engine serializes only queries, but a change can be the WITH clause of one. */
-const BEFORE = "WITH statement AS (";
-const AFTER = ") SELECT 1";
-
-/** The members of the tree that matter here. Empty ones are left out. */
-interface Node {
-  readonly type?: string;
-  /** Set for an expression. */
-  readonly class?: string;
-  /** In bytes. */
-  readonly query_location?: number;
-  readonly alias?: string;
-  readonly column_name_alias?: readonly string[];
-  readonly column_names?: readonly string[];
-  readonly relation_name?: string;
-  readonly index?: number;
-  readonly qualified_name?: { readonly path?: readonly string[] };
-  readonly cte_map?: { readonly map?: readonly { readonly key: string; readonly value: CommonTable }[] };
-  readonly select_list?: readonly Node[];
-  readonly table?: Node | string;
-  readonly table_ref?: Node;
-  readonly from_table?: Node;
-  readonly using_clauses?: readonly Node[];
-  readonly left?: Node;
-  readonly right?: Node;
-  readonly lhs?: Node;
-  readonly function?: Node;
-  readonly statements?: readonly { readonly node: Node }[];
-}
-
-interface CommonTable {
-  readonly query_node: Node;
-  readonly aliases?: readonly string[];
-}
-
 /** Where an expression stands. */
 type Scope = Pick<NameUse, "sources" | "aliases" | "isReturned"> & { readonly isInQuery: boolean };
+
+/** The JSON that `statementIn` reads. */
+export async function treeOf(connection: Connection, text: string): Promise<string> {
+  const options = "skip_null := true, skip_empty := true";
+  const prepared = await duckdb.prepare(
+    connection,
+    `SELECT json_serialize_sql(?::VARCHAR, ${options})::VARCHAR`,
+  );
+  duckdb.bind_varchar(prepared, 1, asQuery(text));
+  const [json] = await readText(await duckdb.execute_prepared(prepared), 0);
+  return json!;
+}
 
 /** @returns undefined if the engine has no tree for this kind of statement */
 export async function outlineOf(
   connection: Connection,
   { text, names }: OutlineRequest,
 ): Promise<Outline | undefined> {
-  const wrapped = BEFORE + outlineText(text, names) + AFTER;
-  const options = "skip_null := true, skip_empty := true";
-  const prepared = await duckdb.prepare(
-    connection,
-    `SELECT json_serialize_sql(?::VARCHAR, ${options})::VARCHAR`,
+  const reduced = outlineText(text, names);
+  const root = statementIn(await treeOf(connection, reduced));
+  if (root === undefined) return undefined;
+  const bytes = Buffer.from(asQuery(reduced));
+  const reader = new TreeReader(
+    root,
+    names,
+    (at) => bytes.subarray(BEFORE_STATEMENT.length, at).toString().length,
   );
-  duckdb.bind_varchar(prepared, 1, wrapped);
-  const [json] = await readText(await duckdb.execute_prepared(prepared), 0);
-  const [statement] = (JSON.parse(json!) as Node).statements ?? [];
-  if (statement === undefined) return undefined;
-  const root = statement.node.cte_map!.map![0]!.value.query_node;
-  const bytes = Buffer.from(wrapped);
-  const reader = new TreeReader(root, names, (at) => bytes.subarray(BEFORE.length, at).toString().length);
   reader.visit(root, { sources: [], aliases: [], isReturned: false, isInQuery: false });
   return reader.outline;
 }
@@ -76,11 +50,11 @@ class TreeReader {
     defined: [] as string[],
     uses: [] as NameUse[],
   } satisfies Outline;
-  readonly #root: Node;
+  readonly #root: TreeNode;
   readonly #names: readonly string[];
   readonly #offsetOf: (location: number) => number;
 
-  constructor(root: Node, names: readonly string[], offsetOf: (location: number) => number) {
+  constructor(root: TreeNode, names: readonly string[], offsetOf: (location: number) => number) {
     this.#root = root;
     this.#names = names;
     this.#offsetOf = offsetOf;
@@ -88,7 +62,7 @@ class TreeReader {
 
   visit(value: unknown, scope: Scope): void {
     if (typeof value !== "object" || value === null) return;
-    const node: Node = value;
+    const node: TreeNode = value;
     const inner = node.class === undefined ? this.#clause(node, scope) : this.#expression(node, scope);
     for (const [member, child] of Object.entries(value)) {
       // The target of a change is not among the tables that it reads.
@@ -103,7 +77,7 @@ class TreeReader {
   }
 
   /** @returns the scope of its members */
-  #clause(node: Node, scope: Scope): Scope {
+  #clause(node: TreeNode, scope: Scope): Scope {
     const { outline } = this;
     const path = (node.function ?? node).qualified_name?.path ?? [];
     if (node.type === "BASE_TABLE") outline.tables.push(path.at(-1)!);
@@ -134,7 +108,7 @@ class TreeReader {
   }
 
   /** @returns the scope of its operands */
-  #expression(node: Node, scope: Scope): Scope {
+  #expression(node: TreeNode, scope: Scope): Scope {
     const { outline } = this;
     if (node.class === "COLUMN_REF") this.#use("value", node.column_names!, node, scope);
     // In `a.f()`, the first part is a schema or a value.
@@ -149,7 +123,7 @@ class TreeReader {
     return { ...scope, aliases: [...scope.aliases, ...parameters] };
   }
 
-  #use(kind: NameUse["kind"], parts: readonly string[], node: Node, scope: Scope): void {
+  #use(kind: NameUse["kind"], parts: readonly string[], node: TreeNode, scope: Scope): void {
     if (!parts.some((part) => this.#names.some((name) => isSameName(name, part)))) return;
     const { sources, aliases, isReturned } = scope;
     const at = node.query_location;
@@ -158,7 +132,7 @@ class TreeReader {
   }
 }
 
-function sourcesIn(node: Node | undefined): readonly Source[] {
+function sourcesIn(node: TreeNode | undefined): readonly Source[] {
   if (node === undefined || node.type === "EMPTY") return [];
   if (node.type === "JOIN") return [node.left, node.right].flatMap(sourcesIn);
   const path = node.type === "BASE_TABLE" ? node.qualified_name?.path : undefined;
@@ -168,5 +142,5 @@ function sourcesIn(node: Node | undefined): readonly Source[] {
 
 function namesIn(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) return [];
-  return (value as Node).column_names ?? Object.values(value).flatMap(namesIn);
+  return (value as TreeNode).column_names ?? Object.values(value).flatMap(namesIn);
 }

@@ -17,7 +17,7 @@ import type {
 import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
-import { outlineOf } from "./outline.ts";
+import { outlineOf, treeOf } from "./outline.ts";
 import { readText } from "./read-text.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
@@ -74,6 +74,15 @@ export class Planner {
       const count = prepared === undefined ? 0 : duckdb.prepared_statement_column_count(prepared);
       const isVariant = (i: number) => duckdb.prepared_statement_column_type(prepared!, i) === Type.VARIANT;
       return Array.from({ length: count }, (_, i) => i).filter(isVariant);
+    } finally {
+      await this.#pool.release(pooled);
+    }
+  }
+
+  async tree(text: string): Promise<string> {
+    const pooled = await this.#pool.take("");
+    try {
+      return await treeOf(pooled.connection, text);
     } finally {
       await this.#pool.release(pooled);
     }

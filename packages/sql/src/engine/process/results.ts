@@ -5,7 +5,7 @@ import { concatBatches } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { memoize, uncheckedBatch } from "@khonsu/core/internal";
 import { batchBytes, batchFrom, schemaBytes } from "../arrow-stream.ts";
-import { INLINE_TABLE, type Piece, type Requests, type Responses } from "../protocol.ts";
+import type { Piece, Requests, Responses } from "../protocol.ts";
 import { append } from "./append-rows.ts";
 import { bindParameters } from "./bind-parameters.ts";
 import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
@@ -48,7 +48,7 @@ export class Results {
   }
 
   async run(request: Requests["run"], signal: AbortSignal): Promise<Responses["run"]> {
-    const { setup, text, definition, parameters, rows, fill, patches = [] } = request;
+    const { setup, text, definition, parameters, rows = [], fill, patches = [] } = request;
     const ready = definition === undefined ? this.#cache.take(setup, text) : undefined;
     // A transaction can write only one database, so the setup has to be committed before the patches.
     const isCached =
@@ -65,11 +65,11 @@ export class Results {
           await duckdb.execute_prepared(await duckdb.prepare(connection, definition));
         const prepared = ready?.text === text ? ready.prepared : await duckdb.prepare(connection, text);
         const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
-        if (isCached && (!isQuery || rows !== undefined || fill !== undefined || patches.length > 0)) {
+        if (isCached && (!isQuery || rows.length > 0 || fill !== undefined || patches.length > 0)) {
           await duckdb.execute_prepared(pooled.begin);
           isInTransaction = true;
         }
-        if (rows !== undefined) append(connection, pooled.catalog, INLINE_TABLE, batchFrom(rows));
+        for (const each of rows) append(connection, pooled.catalog, each.table, batchFrom(each.rows));
         if (fill !== undefined) await duckdb.query(connection, fill);
         for (const patch of patches) await this.#patcherOf(pooled).patch(patch);
         return { pooled, prepared, isCached, isInTransaction, ...(await start(prepared, parameters)) };
