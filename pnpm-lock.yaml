@@ -437,6 +437,21 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
 
+  examples/kysely:
+    dependencies:
+      '@duckdb/node-bindings':
+        specifier: 2.0.0-r.1
+        version: 2.0.0-r.1
+      '@khonsu/core':
+        specifier: workspace:^
+        version: link:../../packages/core
+      '@khonsu/sql':
+        specifier: workspace:^
+        version: link:../../packages/sql
+      kysely:
+        specifier: ^0.29.10
+        version: 0.29.10
+
   examples/live-view:
     dependencies:
       '@khonsu/core':
@@ -2770,6 +2785,10 @@ packages:
   jsonc-parser@3.3.1:
     resolution: {integrity: sha512-HUgH65KyejrUFPvHFPbqOY0rsFip3Bo5wb4ngvdi1EpCYWUQDC5V+Y7mZws+DLkr4M//zQJoanu1SP+87Dv1oQ==}
 
+  kysely@0.29.10:
+    resolution: {integrity: sha512-iA90P/U8gpUd2LNn3rm4Y+aZnOdBkN+AWzHHgBPe8tVNC3BtOvmMY1uYngwFSK/bZ71a9b6EXY8hoEwAt2rgNA==}
+    engines: {node: '>=22.0.0'}
+
   launch-editor@2.14.2:
     resolution: {integrity: sha512-NHJEb30MGBCkmZXLZwz25t37QR4aY03ZzPYUJXOJaOa92uWwExI9SBQUuIznBYc1xkD7cJNGX7oc3Nl3sq2kQQ==}
 
@@ -4975,6 +4994,8 @@ snapshots:
   json-with-bigint@3.5.12: {}
 
   jsonc-parser@3.3.1: {}
+
+  kysely@0.29.10: {}
 
   launch-editor@2.14.2:
     dependencies:
