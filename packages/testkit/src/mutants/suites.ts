@@ -20,6 +20,7 @@ const loaders: Readonly<Record<string, () => Promise<MutantSuite>>> = {
   rules: async () => (await import("../../mutants/rules.ts")).rulesMutants,
   migrations: async () => (await import("../../mutants/migrations.ts")).migrationsMutants,
   shard: async () => (await import("../../mutants/shard.ts")).shardMutants,
+  sql: async () => (await import("../../mutants/sql.ts")).sqlMutants,
   storage: async () => (await import("../../mutants/storage.ts")).storageMutants,
   tables: async () => (await import("../../mutants/tables.ts")).tablesMutants,
   uploads: async () => (await import("../../mutants/uploads.ts")).uploadsMutants,

@@ -1,0 +1,3 @@
+import { testMutants } from "../../src/mutants/test-mutants.ts";
+
+await testMutants("sql");
