@@ -19,6 +19,7 @@ import { scaling } from "./scaling.ts";
 import { shapes } from "./shapes.ts";
 import { split, splitKeys } from "./split.ts";
 import { sql } from "./sql.ts";
+import { statements } from "./statements.ts";
 import type { Measure, Suite } from "./suite.ts";
 import { threads } from "./threads.ts";
 import { smallBank, ycsb } from "./workloads/workloads.ts";
@@ -47,6 +48,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   calls: suite(calls, 3.5, 0.9),
   load: suite(load, 3.5, 1),
   sql: suite(sql, 8, 2),
+  statements: suite(statements, 0.6, 0.2),
   flight: suite(flight, 3, 1),
   helpdesk: suite(helpDesk, 4, 0.8),
   shapes: suite(shapes, 6, 1),
