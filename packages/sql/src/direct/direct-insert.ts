@@ -143,9 +143,10 @@ export class DirectInsert {
         continue;
       }
       const both = old.concat(row);
-      if (test?.(both, constants) === false) continue;
+      // The engine refuses another key even in a row that the condition excludes.
       const cells = assign!(both, constants);
       if (differIn(old, cells, this.#key)) throw UNCERTAIN;
+      if (test?.(both, constants) === false) continue;
       updates.push({ old, cells });
       affected.push(withMissingCells(cells, old));
     }
