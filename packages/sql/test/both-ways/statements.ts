@@ -89,6 +89,7 @@ export class StatementGenerator {
       `${column()}, ${column()}`,
       "t.n AS a, t.n + 1, 1, 'x', t.k",
     ]);
+    this.#computes ||= list.includes("+");
     if (where !== "" && random.oneIn(3)) return `SELECT ${list} FROM ${from}${where}`;
     const direction = random.pick(["", " DESC"]);
     const index = random
