@@ -273,7 +273,8 @@ export class StatementGenerator {
           : random.pick(["true", "1 = 1", "1 = 0", "NULL"]),
       () => {
         // DuckDB 2.0 has an internal error when it moves the largest UBIGINT across a comparison.
-        if (!/^(TINYINT|INTEGER|BIGINT|DOUBLE|DECIMAL)/.test(kind.sql)) return `${this.#constant(kind)} IS NULL`;
+        if (!/^(TINYINT|INTEGER|BIGINT|DOUBLE|DECIMAL)/.test(kind.sql))
+          return `${this.#constant(kind)} IS NULL`;
         this.#computes = true;
         return `${this.#arithmetic(source, name)} ${random.pick(COMPARISONS)} ${this.#constant(kind)}`;
       },
