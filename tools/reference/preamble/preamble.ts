@@ -26,7 +26,7 @@ export {
 export { createFlightServer } from "@khonsu/flight";
 export { startNode } from "@khonsu/node";
 export { useLive, useMutation, usePages, useQuery } from "@khonsu/react";
-export { sql } from "@khonsu/sql";
+export { sql, sqlRows } from "@khonsu/sql";
 export { LevelStorage } from "@khonsu/storage-level";
 export { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
 export { checkLinearizable, checkTransactions } from "@khonsu/testkit/checkers";
