@@ -54,9 +54,8 @@ export function* writeDirect(
   } catch (error) {
     // Under read committed the colliding row may have been committed after the statement looked for it.
     const isDuplicate = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && "index" in error;
-    throw isDuplicate && direct.kind === "insert" && direct.resolves && !batchWrite?.writer.hasBegunWrite
-      ? UNCERTAIN
-      : error;
+    const isNew = direct.kind === "insert" && direct.resolves && edits.at(-1)!.old === undefined;
+    throw isDuplicate && isNew && !batchWrite?.writer.hasBegunWrite ? UNCERTAIN : error;
   }
   return { count, returned: returnedBy(effect.affected) };
 }

@@ -2,23 +2,16 @@
 import { randomUUID } from "node:crypto";
 import type { Field } from "@khonsu/core/apache-arrow";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "@khonsu/core/internal";
-import {
-  type Flow,
-  type IndexDefinition,
-  type RowEdit,
-  RuledTable,
-  sqlDefaultOf,
-  wait,
-} from "@khonsu/core/tables";
+import { type Flow, type IndexDefinition, type RowEdit, RuledTable, sqlDefaultOf } from "@khonsu/core/tables";
 import type { Assignments, Conflict, Insert, NamedTable } from "../planner/statement.ts";
 import { hasHiddenKey } from "../tables/hidden-key.ts";
 import { positionsIn, visibleConstraints } from "../tables/table-shape.ts";
 import { domainOf, sortReader, timeWriter } from "../values/cells.ts";
 import { assignerOf, differIn, type Effect, returnerOf } from "./assignments.ts";
 import { Compiler, type Evaluate } from "./compiler.ts";
-import { certain, NeedsEngine, ROWS_MAX, UNCERTAIN } from "./needs-engine.ts";
+import { NeedsEngine, ROWS_MAX, UNCERTAIN } from "./needs-engine.ts";
 import { inputsOf, type Runs } from "./runs.ts";
-import type { Input, OpenTable } from "./step-reader.ts";
+import { findRows, type Input, type OpenTable } from "./step-reader.ts";
 
 /** A complete row, except for the values that sequences have yet to give it. */
 export type NewRow = (Cell | undefined)[];
@@ -116,14 +109,11 @@ export class DirectInsert {
     const stored = new Map<Input, CellRow>();
     for (const [i, { index }] of arbiters.entries()) {
       const wanted = proposed.filter((_, at) => identities[i]![at] !== undefined);
-      const found = certain(
-        yield* wait(
-          open!.cells!.find(
-            index.name,
-            wanted.map(({ row }) => row),
-            undefined,
-          ),
-        ),
+      const found = yield* findRows(
+        open!.cells!,
+        index.name,
+        wanted.map(({ row }) => row),
+        undefined,
       );
       for (let at = 0; at < found.length; at++)
         if (found[at] !== undefined) stored.set(wanted[at]!, found[at]!);

@@ -1,4 +1,5 @@
 /** Reads the rows of the steps of a statement through keys and indexes, and joins them. */
+import { isKhonsuError } from "@khonsu/core";
 import type { CellRow, Cells } from "@khonsu/core/internal";
 import {
   type CellTable,
@@ -50,6 +51,22 @@ export function compilerFor({ sources }: Statement, steps: readonly Step[]): Com
     width += sources[source]!.table.schemaOfRows.fields.length;
   }
   return new Compiler(offsets);
+}
+
+/** `CellTable.find`, which gives the statement up if it cannot tell. */
+export function* findRows(
+  table: CellTable,
+  index: string,
+  rows: readonly Cells[],
+  wanted: readonly number[] | undefined,
+): Flow<readonly (CellRow | undefined)[]> {
+  try {
+    const found = table.find(index, rows, wanted);
+    return certain(found instanceof Promise ? yield* wait(found) : found);
+  } catch (error) {
+    // An earlier release allowed a duplicate in a working key.
+    throw isKhonsuError(error, "KHONSU_KEY_COLUMN_DUPLICATE") ? TOO_MANY_ROWS : error;
+  }
 }
 
 export interface StepOptions {
@@ -118,7 +135,7 @@ export class StepReader {
             if (points.push(point) > keysMax) throw TOO_MANY_ROWS;
             owners.push(rows[i]!);
           }
-        const found = certain(yield* wait(table!.find(index.name, points, this.#wanted)));
+        const found = yield* findRows(table!, index.name, points, this.#wanted);
         for (let i = 0; i < found.length; i++) {
           if (found[i] === undefined) continue;
           if (++count > keysMax) throw TOO_MANY_ROWS;

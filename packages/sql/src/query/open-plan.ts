@@ -1,5 +1,4 @@
 /** Opens the tables of a plan in a transaction, and so finds out whether the plan still holds. */
-import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
@@ -110,8 +109,6 @@ export function* attempt<T>(flow: Flow<T>): Flow<T | NeedsEngine> {
     return yield* flow;
   } catch (error) {
     if (error instanceof NeedsEngine) return error;
-    // An earlier release allowed a duplicate in a working key.
-    if (isKhonsuError(error, "KHONSU_KEY_COLUMN_DUPLICATE")) return TOO_MANY_ROWS;
     throw error;
   }
 }
