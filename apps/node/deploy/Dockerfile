@@ -1,4 +1,4 @@
-# A Khonsu node, built from the packed files beside this file. docs/deploy.md has the commands.
+# A Khonsu node, built from the packed files beside this file. docs/deploying-nodes.md has the commands.
 FROM node:24-slim
 
 WORKDIR /opt/khonsu

@@ -1,4 +1,4 @@
-# Three Khonsu nodes on one machine, which find each other by name. See docs/deploy.md.
+# Three Khonsu nodes on one machine, which find each other by name. See docs/deploying-nodes.md.
 x-node: &node
   build: .
   image: khonsu
@@ -9,7 +9,7 @@ x-node: &node
 
 # The shared secret with which nodes authenticate each other. It comes from the .env file beside this one.
 x-secret: &secret
-  KHONSU_SECRET: ${KHONSU_SECRET:?put KHONSU_SECRET=… into the file .env, as docs/deploy.md says}
+  KHONSU_SECRET: ${KHONSU_SECRET:?put KHONSU_SECRET=… into the file .env, as docs/deploying-nodes.md says}
 
 services:
   node-1:

@@ -92,7 +92,7 @@ test("the image and the unit start the node alike, with valid settings", async (
 test("the image and the instructions for systemd install the DuckDB that SQL is tested with", () => {
   const { devDependencies } = JSON.parse(textOf("../../../packages/sql/package.json"));
   const engine = `@duckdb/node-bindings@${devDependencies["@duckdb/node-bindings"]}`;
-  for (const name of ["Dockerfile", "../../../docs/deploy.md"])
+  for (const name of ["Dockerfile", "../../../docs/deploying-nodes.md"])
     expect(/npm install .*/.exec(textOf(name))?.[0]).toContain(engine);
 });
 

@@ -24,8 +24,10 @@ const READMES = [
   "docs/live.md",
   "docs/functions.md",
   "docs/threads.md",
-  "docs/backup.md",
+  "docs/durability.md",
   "docs/sql.md",
+  "docs/sql-definitions.md",
+  "docs/sql-applications.md",
 ];
 
 /** The code blocks of a README. */

@@ -29,7 +29,7 @@ async function keysAt(...where: string[]): Promise<string[]> {
 
 /** The commands of the manual's procedure, by the number of their step. */
 function documented(step: string, names: Readonly<Record<string, string>>): string[] {
-  const page = readFileSync(new URL("../../../docs/backup.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/recovery.md", import.meta.url), "utf8");
   const [, line] = new RegExp(`^khonsu (.*?) +# ${step}\\b`, "m").exec(page)!;
   return line!.split(" ").map((word) => names[word] ?? word);
 }

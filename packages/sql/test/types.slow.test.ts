@@ -24,7 +24,7 @@ import { fixture, rows } from "./fixture.ts";
 
 const { db, session, run } = await fixture();
 
-/** These the engine has in another form, or rounds, as docs/sql.md says. */
+/** These the engine has in another form, or rounds, as docs/sql-definitions.md says. */
 const CHANGED = /duration|decimal256|timestamp\[(s|ms|ns), /;
 
 const tables = schemas
