@@ -33,5 +33,11 @@ async function install(folder: string, packed: Packed): Promise<void> {
   const { devDependencies: _, ...manifest } = JSON.parse(readFileSync(join(EXAMPLE, "package.json"), "utf8"));
   for (const [name, file] of packed) manifest.dependencies[name] = `file:${file}`;
   writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
-  await run({ folder, node: dirname(process.execPath) }, "npm", "install", OLDER_ARROW);
+  await run(
+    { folder, node: dirname(process.execPath) },
+    "npm",
+    "install",
+    OLDER_ARROW,
+    "@duckdb/node-bindings",
+  );
 }
