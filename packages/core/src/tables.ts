@@ -65,6 +65,7 @@ export {
   verifyReferences,
   type Wait,
 } from "./row-api/transaction-internals.ts";
+export { decimalOfUnits } from "./row-codec/column-types.ts";
 export {
   columnsOfKey,
   isInferredKey,

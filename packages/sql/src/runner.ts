@@ -9,12 +9,8 @@ import type { EngineHost } from "./query/engine-host.ts";
 import type { Given } from "./query/given.ts";
 import { type OpenQuery, openQuery } from "./query/open-query.ts";
 import type { Plan } from "./query/plan.ts";
-import type { PlanRequest } from "./query/plan-cache.ts";
+import type { RunRequest } from "./query/plan-cache.ts";
 import type { SqlCall, Work } from "./transaction/work.ts";
-
-export interface RunRequest extends PlanRequest {
-  readonly given: Given;
-}
 
 export class StatementRunner {
   readonly host: EngineHost;

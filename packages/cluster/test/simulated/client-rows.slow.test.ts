@@ -138,7 +138,14 @@ test("AV-24: rows with an ordered dictionary are written and read by range as ba
     );
     const found = session.transact(async (tx) => {
       const table = internalsOf(tx).batchTable!("t");
-      return table.between((await table.metadata())!, keyIndexOf("id"), undefined, undefined, 9);
+      return (
+        await table.page((await table.metadata())!, keyIndexOf("id"), {
+          from: undefined,
+          after: undefined,
+          isReverse: false,
+          limit: 9,
+        })
+      ).rows;
     });
     expect(Task.rows(await cluster.runtime.settle(found))).toEqual(rows);
   }));

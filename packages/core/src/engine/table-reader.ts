@@ -4,7 +4,7 @@ import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import { type CellRow, withMissingCells } from "./cells/cell.ts";
+import { type Cell, type CellRow, withMissingCells } from "./cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import type { PendingRow, RowBuffer } from "./row-buffer.ts";
@@ -24,6 +24,14 @@ export type Found = number | CellRow;
 
 export function cellsOf({ rows }: Table, found: Found): CellRow {
   return typeof found === "number" ? rows.row(found) : found;
+}
+
+/** @param wanted the positions that the caller uses, or undefined for all. Other cells may be missing. */
+export function someCells(table: Table, found: Found, wanted: readonly number[] | undefined): CellRow {
+  if (typeof found !== "number" || wanted === undefined) return cellsOf(table, found);
+  const cells = new Array<Cell>(table.schema.fields.length);
+  for (let i = 0; i < wanted.length; i++) cells[wanted[i]!] = table.rows.cell(found, wanted[i]!);
+  return cells;
 }
 
 export function batchOfFound({ table }: Pick<TableReader, "table">, found: readonly Found[]): RecordBatch {

@@ -26,9 +26,9 @@ import {
   isGuarded,
   PRIMARY_KEY,
 } from "../table/definition.ts";
-import { FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
+import { FIRST, firstWith, type IndexQuery, LAST } from "../table/index-range.ts";
 import { describeKey, keyColumnIndex } from "../table/key-column.ts";
-import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
+import type { PartitionLayout } from "../table/partition-layout.ts";
 import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { Steps } from "../table/steps.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
@@ -198,31 +198,6 @@ export class BatchTable {
   }
 
   /**
-   * The rows of a declared table between two bounds, both inclusive.
-   *
-   * @param low one row with the first columns of the index; undefined for no bound
-   * @param within the caller needs only the rows of these partitions
-   */
-  async between(
-    metadata: TableMetadata,
-    index: IndexDefinition,
-    low: RecordBatch | undefined,
-    high: RecordBatch | undefined,
-    limit: number,
-    isLookup = false,
-    within?: PartitionFilter,
-  ): Promise<RecordBatch> {
-    const query = {
-      index: index.name,
-      low: low === undefined ? FIRST : { values: valuesOf(toRecordBatch(low), index), isAfter: false },
-      high: high === undefined ? LAST : { values: valuesOf(toRecordBatch(high), index), isAfter: true },
-      isReverse: false,
-      limit,
-    };
-    return this.#select(metadata.keyColumn!, query, isLookup, within);
-  }
-
-  /**
    * A page of a table that has a key, in the order of an index.
    *
    * @param from one row with the first columns of the index, at which the rows begin in their direction
@@ -356,8 +331,8 @@ export class BatchTable {
     }
     if (index.name === "") return this.#find(metadata.keyColumn!, [...wanted.keys()], isLookup);
     const lookUp = (row: number) => {
-      const bound = values.slice(row, row + 1);
-      return this.between(metadata, index, bound, bound, Number.POSITIVE_INFINITY, isLookup);
+      const query = { ...firstWith(index.name, valuesOf(values, index, row)), limit: Infinity };
+      return this.#select(metadata.keyColumn!, query, isLookup);
     };
     const found = (await Promise.all([...wanted.values()].map(lookUp))).filter(({ numRows }) => numRows > 0);
     return found.length === 0 ? emptyBatchOf(metadata.schema) : concatWidening(found);
@@ -375,18 +350,13 @@ export class BatchTable {
     });
   }
 
-  #select(
-    keyColumn: string,
-    query: IndexQuery,
-    isLookup: boolean,
-    within?: PartitionFilter,
-  ): MaybePromise<RecordBatch> {
+  #select(keyColumn: string, query: IndexQuery, isLookup: boolean): MaybePromise<RecordBatch> {
     const store = this.#store;
     return this.#read((layout, schema) => {
       const open = layout
         ? SpreadTable.open(store, layout, keyColumn)
         : store.open(this.#name, keyColumn, schema);
-      return batchOfFound(open, open.select(open.table.indexNumber(query.index), query, isLookup, within));
+      return batchOfFound(open, open.select(open.table.indexNumber(query.index), query, isLookup));
     });
   }
 

@@ -9,11 +9,11 @@ import type { TableMetadata } from "../access/table-metadata.ts";
 import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
-import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
+import type { CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellsOfRow } from "../engine/cells/cell-types.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
-import { cellsOf, type Found } from "../engine/table-reader.ts";
+import { someCells } from "../engine/table-reader.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import type { RowEdit } from "../rules/row-writes.ts";
@@ -86,7 +86,7 @@ export class CellTable {
           const open = store.reopen(partition, keyColumn!, schema, layout);
           const found = open.find(key);
           if (!doRowsFit(schema, open.table.schema)) throw REDEFINED;
-          return found === undefined ? undefined : someCells(open, found, wanted);
+          return found === undefined ? undefined : someCells(open.table, found, wanted);
         });
       }
       const open = this.#open();
@@ -97,7 +97,7 @@ export class CellTable {
           number === 0
             ? open.find(own.rowKeyOf(cells)!)
             : open.select(number, firstWith(index, own.entryOf(cells, cells, own.width)))[0];
-        return found === undefined ? undefined : someCells(open, found, wanted);
+        return found === undefined ? undefined : someCells(open.table, found, wanted);
       });
     });
   }
@@ -117,7 +117,7 @@ export class CellTable {
       return this.#store.together(queries, (query) =>
         open
           .select(open.table.indexNumber(query.index), query, false, within)
-          .map((found) => someCells(open, found, wanted)),
+          .map((found) => someCells(open.table, found, wanted)),
       );
     });
   }
@@ -223,11 +223,4 @@ export class CellTable {
       }
     });
   }
-}
-
-function someCells({ table }: TableAccess, found: Found, wanted: Wanted): CellRow {
-  if (typeof found !== "number" || wanted === undefined) return cellsOf(table, found);
-  const cells = new Array<Cell>(table.schema.fields.length);
-  for (let i = 0; i < wanted.length; i++) cells[wanted[i]!] = table.rows.cell(found, wanted[i]!);
-  return cells;
 }

@@ -122,15 +122,17 @@ export function decimal(precision: number, scale = 0): ColumnType<string> {
       const units = BigInt(`${sign}0${whole}${fraction.slice(0, scale).padEnd(scale, "0")}`);
       return new Uint32Array(BigInt64Array.of(units, units >> 64n).buffer);
     },
-    fromStored: (value) => {
-      const units = integerOfWords(value as Uint32Array);
-      const digits = String(units < 0n ? -units : units).padStart(scale + 1, "0");
-      const point = digits.length - scale;
-      return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
-    },
+    fromStored: (value) => decimalOfUnits(integerOfWords(value as Uint32Array), scale),
   };
   // It is not enumerable, because a copy of the type may have other conversions.
   return Object.defineProperty(type, DECIMAL_TEXT, { value: true });
+}
+
+/** The text of a decimal, from its value without the point. @internal */
+export function decimalOfUnits(units: bigint, scale: number): string {
+  const digits = String(units < 0n ? -units : units).padStart(scale + 1, "0");
+  const point = digits.length - scale;
+  return `${units < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
 }
 
 /** An app may have its own copy of this package. */

@@ -6,7 +6,7 @@ import type { TableAccess } from "../access/table-access.ts";
 import { columnMismatch } from "../arrow/schema.ts";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
-import { cellsOf, type Found } from "../engine/table-reader.ts";
+import { cellsOf, type Found, someCells } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
@@ -224,7 +224,7 @@ function writeChange({ write, key, cells, checksUnique }: RowChange, open: Table
   const isChecked = assignsAny(cells, table.checkedPositions);
   const needsOld =
     assignsAny(cells, table.comparedPositions) || (isChecked && !assignsAll(cells, table.checkedPositions));
-  const old = needsOld ? someCells(open, found, table.testedPositions) : undefined;
+  const old = needsOld ? someCells(open.table, found, table.testedPositions) : undefined;
   const now = old === undefined ? cells : withMissingCells(cells, old);
   // The message shows the key too.
   if (isChecked && !table.passesChecks(now)) table.check(withMissingCells(cells, cellsOf(open.table, found)));
@@ -245,13 +245,6 @@ function assignsAny(cells: Cells, positions: readonly number[]): boolean {
 function assignsAll(cells: Cells, positions: readonly number[]): boolean {
   for (let i = 0; i < positions.length; i++) if (cells[positions[i]!] === undefined) return false;
   return true;
-}
-
-function someCells({ table }: TableAccess, found: Found, positions: readonly number[]): Cells {
-  if (typeof found !== "number") return found;
-  const cells = new Array<Cell | undefined>(table.schema.fields.length);
-  for (let i = 0; i < positions.length; i++) cells[positions[i]!] = table.rows.cell(found, positions[i]!);
-  return cells;
 }
 
 export function* deleteRow(write: RowWrite, key: RowKey): Flow<void> {

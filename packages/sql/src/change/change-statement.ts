@@ -3,11 +3,10 @@ import { type Flow, wait } from "@khonsu/core/tables";
 import { DirectResult } from "../direct/direct-result.ts";
 import { NeedsEngine } from "../direct/needs-engine.ts";
 import type { EngineHost } from "../query/engine-host.ts";
-import type { Given } from "../query/given.ts";
 import { attempt, checkLocking, readKeyed } from "../query/open-plan.ts";
 import type { SnapshotResult } from "../query/open-query.ts";
 import type { Plan } from "../query/plan.ts";
-import type { PlanRequest } from "../query/plan-cache.ts";
+import type { RunRequest } from "../query/plan-cache.ts";
 import { resultOf } from "../query/run-query.ts";
 import type { ChangeSnapshot } from "../transaction/guarded-writes.ts";
 import { runChange } from "./run-change.ts";
@@ -23,7 +22,7 @@ export interface ChangeResult {
 export function* changeRows(
   host: EngineHost,
   snapshot: ChangeSnapshot,
-  first: PlanRequest & { readonly given: Given },
+  first: RunRequest,
 ): Flow<ChangeResult> {
   const { given, signal } = first;
   for (let request = first; ; request = { ...first, known: undefined }) {

@@ -1,5 +1,4 @@
 /** Finds the partitions that hold the rows which a statement needs, or the first row that it adds (SQ-21). */
-import type { CellRow } from "@khonsu/core/internal";
 import type { PartitionLayout } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import type { Lookup } from "../planner/lookups.ts";
@@ -8,8 +7,7 @@ import { Compiler } from "./compiler.ts";
 import { LookupBinder } from "./lookup-binder.ts";
 import { NeedsEngine } from "./needs-engine.ts";
 import type { Runs } from "./runs.ts";
-
-const NO_ROW: CellRow = [];
+import { NO_CELLS } from "./step-reader.ts";
 
 export class PartitionFinder {
   readonly #compiler = new Compiler([]);
@@ -33,7 +31,7 @@ export class PartitionFinder {
       for (let run = 0; run < count && numbers.size < layout.keys.length; run++) {
         const constants = this.#compiler.bind(runs!.argumentsAt(run));
         for (const lookup of this.#lookups)
-          for (const point of lookup.points(NO_ROW, constants))
+          for (const point of lookup.points(NO_CELLS, constants))
             numbers.add(layout.numberOf(this.#columns, point as readonly KeyValue[]));
       }
     } catch (error) {

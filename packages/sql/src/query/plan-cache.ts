@@ -24,6 +24,10 @@ export interface PlanRequest {
   readonly signal: AbortSignal | undefined;
 }
 
+export interface RunRequest extends PlanRequest {
+  readonly given: Given;
+}
+
 export class PlanCache {
   readonly #engine: () => Promise<Engine>;
   /**

@@ -1,7 +1,7 @@
 /** Converts the cells of a result to the values that `sqlRows` returns. */
 import { DataType, type Field, TimeUnit } from "@khonsu/core/apache-arrow";
 import type { Cell } from "@khonsu/core/internal";
-import { bytesOfCell, decimalOfCell, textOfCell } from "@khonsu/core/tables";
+import { bytesOfCell, decimalOfCell, decimalOfUnits, textOfCell } from "@khonsu/core/tables";
 import { sortReader } from "./cells.ts";
 import { isBytes, isText } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";
@@ -57,12 +57,7 @@ function orNull(field: Field): Reader {
 function decimalReader(field: Field, scale: number): Reader {
   const unscaled = sortReader(field);
   if (logicalTypeOf(field) === "HUGEINT") return (cell) => BigInt(unscaled(cell)!);
-  const longText = (value: bigint) => {
-    const digits = String(value < 0n ? -value : value).padStart(scale + 1, "0");
-    const point = digits.length - scale;
-    return `${value < 0n ? "-" : ""}${digits.slice(0, point)}${scale > 0 ? "." : ""}${digits.slice(point)}`;
-  };
-  return (cell) => decimalOfCell(cell as string, scale) ?? longText(BigInt(unscaled(cell)!));
+  return (cell) => decimalOfCell(cell as string, scale) ?? decimalOfUnits(BigInt(unscaled(cell)!), scale);
 }
 
 function timestampReader(unit: TimeUnit): Reader {
