@@ -1,5 +1,5 @@
 /**
- * `pnpm bench <suite>` runs one suite or all, prints the figures, and updates the chart and table in
+ * `pnpm bench <suite>` runs one suite or all, prints the figures, and updates their files in
  * `docs/benchmarks`.
  */
 import { writeFile } from "node:fs/promises";
@@ -64,7 +64,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--docs <directory>",
-      "directory for the chart and the data file (default: docs/benchmarks, or none with --quick, --only, --rows or --warehouses)",
+      "directory for the results (default: docs/benchmarks, or none with --quick, --only, --rows or --warehouses)",
     ),
   )
   .addOption(new Option("--quick", "run fewer rounds and operations; the figures are only indicative"))

@@ -1,21 +1,23 @@
 /** Draws throughput against latency as an SVG, with one panel for the median and one for the tail. */
 import { LineChart } from "echarts/charts";
-import { LegendComponent } from "echarts/components";
-import { use } from "echarts/core";
-import { count, heading, OURS, PEER, render, WIDTH } from "./chart.ts";
+import { GridComponent, LegendComponent, TitleComponent } from "echarts/components";
+import { type EChartsCoreOption, init, use } from "echarts/core";
+import { SVGRenderer } from "echarts/renderers";
+import { count } from "./count.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Curves } from "./row.ts";
 
-use([LineChart, LegendComponent]);
+use([LineChart, GridComponent, LegendComponent, TitleComponent, SVGRenderer]);
 
-const HEIGHT = 500;
+const [WIDTH, HEIGHT] = [960, 500];
 const PANELS = [
   { figure: "p50_us", name: "median, ms" },
   { figure: "p99_us", name: "99th percentile, ms" },
 ] as const;
 /** Khonsu is the first subject. */
-const COLORS = [OURS, "#4d5a66", PEER];
+const COLORS = ["#c8782a", "#4d5a66", "#8f979e"];
 
+/** @returns an SVG document; equal points give equal documents */
 export function curvesOf({ title, points }: Curves, from: Provenance): string {
   const subjects = [...new Set(points.map(({ subject }) => subject))];
   const half = WIDTH / 2;
@@ -53,5 +55,45 @@ export function curvesOf({ title, points }: Curves, from: Provenance): string {
       })),
     ),
   };
-  return render(options, HEIGHT, title);
+  return render(options, title);
+}
+
+function render(options: EChartsCoreOption, title: string): string {
+  const chart = init(null, null, { renderer: "svg", ssr: true, width: WIDTH, height: HEIGHT });
+  try {
+    chart.setOption({ animation: false, backgroundColor: "#ffffff", ...options });
+    return titled(chart.renderToSVGString(), title);
+  } finally {
+    chart.dispose();
+  }
+}
+
+/** It states where the figures come from. */
+function heading(text: string, { command, machine, versions, date, load }: Provenance) {
+  const subtext = `${command} · ${date} · ${machine} · ${load.text}\n${versions.join(" · ")}`;
+  return {
+    text,
+    subtext,
+    left: 16,
+    top: 10,
+    textStyle: { fontSize: 16 },
+    subtextStyle: { fontSize: 11, lineHeight: 15 },
+  };
+}
+
+/** Adds a title to the document for screen readers. */
+function titled(svg: string, title: string): string {
+  return `${withoutStyles(svg).replace(">", `><title>${title}</title>`)}\n`;
+}
+
+/**
+ * ECharts numbers its elements across all charts of a process and adds rules for hovering. A static picture
+ * needs neither.
+ */
+function withoutStyles(svg: string): string {
+  return svg
+    .replace(/<style\b[\s\S]*?<\/style>/g, "")
+    .replace(/ class="zr[^"]*"/g, "")
+    .replace(/ ecmeta_\w+="[^"]*"/g, "")
+    .replace(/zr\d+-c(\d+)/g, "clip$1");
 }

@@ -1,4 +1,4 @@
-/** Makes rows for the tests of charts and summaries. */
+/** Makes rows for the tests of plots and summaries. */
 import type { MeasuredRow } from "./row.ts";
 
 export function madeUpRow(

@@ -1,9 +1,10 @@
-/** The charts and data files that are made from a suite's rows, and the measured load of the machine. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+/** The plot and the data files that are made from a suite's rows, and the measured load of the machine. */
+import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chartOf, overviewOf } from "./chart.ts";
+import { curvesOf } from "./curves.ts";
+import { lineThrough } from "./line.ts";
 import { byTimes, timesFrom, watchLoad } from "./machine-load.ts";
 import { madeUpRow } from "./made-up-row.ts";
 import { type Provenance, provenance } from "./provenance.ts";
@@ -36,50 +37,24 @@ test("a row of the JSON file has exactly the agreed fields", () => {
   ]);
 });
 
-test("the chart names every case and subject, and its provenance, and is deterministic", () => {
-  const svg = chartOf("core", rows, from);
-  expect(svg).toMatch(/^<svg [^>]*xmlns[^>]*><title>core: operations per second<\/title>/);
-  for (const text of [
-    "reads",
-    "writes",
-    "khonsu",
-    "lmdb &lt;b&gt;",
-    "250,000/s",
-    "12/s",
-    from.machine,
-    "other processes took 3 %",
-  ])
+const curves = {
+  title: "By callers",
+  points: rows.map((each, i) => ({ ...each, label: `${2 ** i} callers` })),
+};
+
+test("the plot names every subject and point, and its provenance, and is deterministic", () => {
+  const svg = curvesOf(curves, from);
+  expect(svg).toMatch(/^<svg [^>]*xmlns[^>]*><title>By callers<\/title>/);
+  for (const text of ["khonsu", "lmdb &lt;b&gt;", "1 callers", "4 callers"]) expect(svg).toContain(text);
+  for (const text of [from.command, from.date, from.machine, from.load.text, ...from.versions])
     expect(svg).toContain(text);
-  for (const text of [from.command, from.date, ...from.versions]) expect(svg).toContain(text);
   expect(svg).not.toContain("<style");
-  expect(chartOf("core", rows, from)).toBe(svg);
+  expect(curvesOf(curves, from)).toBe(svg);
 });
 
-test("a longer bar stands for a higher rate", () => {
-  const bar = /<path d="M330 [^ ]*l([\d.]+) [^>]*fill="#(?:c8782a|8f979e)"/g;
-  const widths = [...chartOf("core", rows, from).matchAll(bar)];
-  const [fast, slow, slowest] = widths.map((match) => Number(match[1]));
-  expect(fast).toBeGreaterThan(slow!);
-  expect(slow).toBeGreaterThan(slowest!);
-});
-
-test("every bar begins at the axis, even for rates near one", () => {
-  const slow = [row("pauses", "khonsu", 2), row("pauses", "etcd", 0.5), row("pauses", "none", 300)];
-  const starts = [
-    ...chartOf("failover", slow, from).matchAll(/<path d="M([\d.]+) [^>]*fill="#(?:c8782a|8f979e)"/g),
-  ];
-  expect(starts.map((match) => match[1])).toEqual(["330", "330", "330"]);
-});
-
-test("the bars of an overview are in proportion to the ratios, and have them as labels", () => {
-  const ratios = [
-    { case: "reads", ratio_to_khonsu: 3 },
-    { case: "writes", ratio_to_khonsu: 0.5 },
-  ];
-  const svg = overviewOf({ title: "Beside lmdb", rows: ratios }, from);
-  const [fast, slow] = [...svg.matchAll(/<path d="M330 [^ ]*l([\d.]+) [^>]*fill="#c8782a"/g)];
-  expect(Number(fast![1]) / Number(slow![1])).toBeCloseTo(6, 1);
-  for (const text of ["Beside lmdb", "writes", "3.0 ×", "0.5 ×", from.command]) expect(svg).toContain(text);
+test("a line through measurements has the least squared error", () => {
+  const costs = [110, 140, 140, 170];
+  expect(lineThrough(costs.map((cost, i) => [10 * (i + 1), cost]))).toEqual({ fixed: 95, factor: 1.8 });
 });
 
 test("the data file has the rows, a table for each form of details, the notes and the provenance", async () => {
@@ -94,7 +69,9 @@ test("the data file has the rows, a table for each form of details, the notes an
       "operations/s": "250,000 (249,999–250,001)",
     });
     expect(results.tables.slice(1)).toEqual([details.slice(0, 2), details.slice(2)]);
-    expect(await readFile(join(directory, "core.svg"), "utf8")).toBe(chartOf("core", rows, from));
+    await keep(directory, "core", { rows, details, curves, variant: "sweep" }, from);
+    expect((await readdir(directory)).sort()).toEqual(["core-sweep.json", "core-sweep.svg", "core.json"]);
+    expect(await readFile(join(directory, "core-sweep.svg"), "utf8")).toBe(curvesOf(curves, from));
   } finally {
     await rm(directory, { recursive: true });
   }

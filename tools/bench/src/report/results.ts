@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { chartOf, count, overviewOf } from "./chart.ts";
+import { count } from "./count.ts";
 import { curvesOf } from "./curves.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "./row.ts";
@@ -67,7 +67,7 @@ function rounded(value: number): number {
   return Number(value.toPrecision(3));
 }
 
-/** Saves the results of a suite: a data file and its charts. */
+/** Saves the results of a suite: a data file, and a plot if it has curves. */
 export async function keep(
   directory: string,
   suite: string,
@@ -77,8 +77,5 @@ export async function keep(
   await mkdir(directory, { recursive: true });
   const path = join(directory, result.variant === undefined ? suite : `${suite}-${result.variant}`);
   if (result.curves !== undefined) await writeFile(`${path}.svg`, curvesOf(result.curves, from));
-  else if (result.rows.length > 0) await writeFile(`${path}.svg`, chartOf(suite, result.rows, from));
-  if (result.overview !== undefined)
-    await writeFile(`${path}-overview.svg`, overviewOf(result.overview, from));
   await writeFile(`${path}.json`, `${JSON.stringify(resultsOf(suite, result, from), null, 2)}\n`);
 }

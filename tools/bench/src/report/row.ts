@@ -1,6 +1,6 @@
 /**
- * The results of a suite. Rows have one form, one row per case and subject, and go into the JSON file and the
- * chart. Details are figures that do not fit that form, and are only printed.
+ * The results of a suite. Rows have one form, one row per case and subject, and go into the JSON file.
+ * Details are figures that do not fit that form, and are only printed.
  */
 
 /** A row of the JSON file. `ratio_to_khonsu` is Khonsu's operations per second divided by the subject's. */
@@ -15,7 +15,7 @@ export interface Row {
   readonly ratio_to_khonsu: number;
 }
 
-/** A row with its spread, for tables and charts. */
+/** A row with its spread, for tables. */
 export interface MeasuredRow extends Row {
   /** The smallest and the largest operations per second over the rounds. */
   readonly ops_per_s_min: number;
@@ -24,12 +24,6 @@ export interface MeasuredRow extends Row {
 
 /** Figures beside the rows, such as bytes, abort rates or seconds. */
 export type Detail = Readonly<Record<string, string | number>>;
-
-/** Khonsu's speed relative to one peer, for a chart that is small enough for the README. */
-export interface Overview {
-  readonly title: string;
-  readonly rows: readonly Pick<Row, "case" | "ratio_to_khonsu">[];
-}
 
 /** Throughput against latency: one curve per subject, through its points in their order. */
 export interface Curves {
@@ -42,8 +36,6 @@ export interface SuiteResult {
   readonly details: readonly Detail[];
   /** Sentences that a reader needs to understand the page's figures. */
   readonly notes?: readonly string[] | undefined;
-  readonly overview?: Overview | undefined;
-  /** Drawn instead of the bars of the rows. */
   readonly curves?: Curves | undefined;
   /** Ends the names of the files, so that a special run does not replace the suite's usual results. */
   readonly variant?: string | undefined;

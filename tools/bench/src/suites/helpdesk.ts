@@ -6,7 +6,7 @@ import { childDesk, nodeDesk } from "../helpdesk/child-desk.ts";
 import type { Desk, Ran } from "../helpdesk/desk.ts";
 import { postgresDesk } from "../helpdesk/peers/postgres.ts";
 import { WATCHED } from "../helpdesk/watchers.ts";
-import { count } from "../report/chart.ts";
+import { count } from "../report/count.ts";
 import type { SuiteResult } from "../report/row.ts";
 import type { TimedRun } from "../timed.ts";
 import { combined, measureGroups } from "./groups.ts";

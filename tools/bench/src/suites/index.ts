@@ -11,6 +11,7 @@ import { helpDesk } from "./helpdesk.ts";
 import { jobs } from "./jobs.ts";
 import { live } from "./live.ts";
 import { load } from "./load.ts";
+import { memory } from "./memory.ts";
 import { minutesOfOrders, orders } from "./orders.ts";
 import { partitions } from "./partitions.ts";
 import { rows } from "./rows.ts";
@@ -51,6 +52,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   statements: suite(statements, 0.6, 0.2),
   flight: suite(flight, 3, 1),
   helpdesk: suite(helpDesk, 4, 0.8),
+  memory: suite(memory, 6, 0.6),
   shapes: suite(shapes, 6, 1),
   smallbank: suite(smallBank, 7, 3),
   orders: { measure: orders, minutes: minutesOfOrders },

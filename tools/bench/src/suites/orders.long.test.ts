@@ -10,6 +10,7 @@ import type { OrderStore } from "../orders/stores/order-store.ts";
 import { scaleOf } from "../orders/workload/distributions.ts";
 import { Terminal } from "../orders/workload/terminal.ts";
 import { silent } from "../progress.ts";
+import { memory } from "./memory.ts";
 
 const scale = scaleOf(2, 1000);
 const plan = { scale, rounds: 1, seconds: 1, warmSeconds: 0, compileSeconds: 0.1, progress: silent };
@@ -45,3 +46,10 @@ test("a long run reports its intervals and a restart", async () => {
   expect(interval?.rows).toBeGreaterThan(scale.items);
   expect(restart?.["restart s"]).toBeGreaterThan(0);
 }, 120_000);
+
+test("the suite memory finds that more data takes more memory", async () => {
+  const { details } = await memory({ quick: true, progress: silent });
+  const lines = details.filter(({ figure }) => figure === "MiB after the restart");
+  expect(lines.map(({ store }) => store)).toEqual(["embedded, on disk", "one node"]);
+  for (const line of lines) expect(Math.min(+line.fixed!, +line["for each MiB of data"]!)).toBeGreaterThan(0);
+}, 300_000);

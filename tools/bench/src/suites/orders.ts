@@ -3,7 +3,7 @@ import { Contest } from "../orders/contest.ts";
 import { GROUPS, type Group, sweep } from "../orders/groups.ts";
 import { soak } from "../orders/soak.ts";
 import { scaleOf } from "../orders/workload/distributions.ts";
-import { count } from "../report/chart.ts";
+import { count } from "../report/count.ts";
 import type { SuiteResult } from "../report/row.ts";
 import type { PlanOptions, SuiteOptions } from "./suite.ts";
 

@@ -3,7 +3,7 @@ import { Contest } from "../orders/contest.ts";
 import { scaleOf } from "../orders/workload/distributions.ts";
 import { embeddedByKey, nodeByKey } from "../partitions/by-key.ts";
 import { distantNodes, fourthNode, threeNodes, threeReplicas } from "../partitions/order-entry.ts";
-import { count } from "../report/chart.ts";
+import { count } from "../report/count.ts";
 import type { SuiteResult } from "../report/row.ts";
 import { measureGroups } from "./groups.ts";
 import type { SuiteOptions } from "./suite.ts";

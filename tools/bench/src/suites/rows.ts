@@ -74,10 +74,8 @@ export async function rows({ quick, progress, only, rows: size }: SuiteOptions):
     details.push(...(await memoryOfRows(largeRows)), ...(await indexBuilds(largeRows)));
     measured.push(...(await compare([sumCase(largeRows, quick ? 10 : 40)], options)));
   }
-  const title = "Serializable transactions on an indexed table: Khonsu's speed × that of node:sqlite";
   return {
     rows: measured,
-    overview: layouts.includes("everyday") ? { title, rows: peersOf("everyday", measured) } : undefined,
     details: [...details, ...layouts.map((layout) => summaryOf(layout, measured))],
     notes: [
       `Transactions run on ${tableRows.toLocaleString("en-US")} rows. Their figures are from CPU time.`,

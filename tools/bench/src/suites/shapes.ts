@@ -3,7 +3,7 @@ import { Child } from "../child.ts";
 import { startAppNode } from "../cluster/khonsu-cluster.ts";
 import { compare, type Subject } from "../compare.ts";
 import type { Progress } from "../progress.ts";
-import { count } from "../report/chart.ts";
+import { count } from "../report/count.ts";
 import type { MeasuredRow, SuiteResult } from "../report/row.ts";
 import { type Column, figuresOf, inMemoryFiguresOf } from "../shapes/figures.ts";
 import { CALLERS, type ShapeOperation } from "../shapes/shape-driver.ts";

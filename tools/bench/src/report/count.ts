@@ -1,0 +1,5 @@
+/** A figure for a reader: a whole number from 100 on, and three digits below that. */
+export function count(value: number): string {
+  if (value >= 100) return Math.round(value).toLocaleString("en-US");
+  return Number(value.toPrecision(3)).toString();
+}
