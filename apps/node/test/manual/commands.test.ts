@@ -60,11 +60,7 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
     "khonsu jobs resume [FUNCTION]",
     "khonsu jobs resume",
   ],
-  "they only name a program or an option": [
-    "npx khonsu",
-    "khonsu sql --dir",
-    "node --max-semi-space-size=64",
-  ],
+  "they only name a program or an option": ["npx khonsu", "node --max-semi-space-size=64"],
 };
 
 test("commands are found in blocks with any label of a shell, and in sentences", () => {
