@@ -46,11 +46,9 @@ test("an installation gets no test library", () => {
   expect(Object.keys(root.dependencies)).not.toContain("fast-check");
 });
 
-test("the root and all packages have one version, which the changelogs begin with", () => {
+test("the root and all packages have one version, which the changelog begins with", () => {
   const packages = readPackages();
   expect(new Set(packages.map(({ manifest }) => manifest.version))).toEqual(new Set([root.version]));
-  for (const directory of [ROOT, ...packages.map((each) => each.directory)]) {
-    const changelog = readFileSync(join(directory, "CHANGELOG.md"), "utf8");
-    expect(/^## (?!Unreleased)(.*)/m.exec(changelog)?.[1], directory).toBe(root.version);
-  }
+  const changelog = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8");
+  expect(/^## (?!Unreleased)(.*)/m.exec(changelog)?.[1]).toBe(root.version);
 });
