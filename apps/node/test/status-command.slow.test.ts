@@ -6,6 +6,7 @@ import { shardsList } from "../src/client/status/shards-text.ts";
 import { statusText } from "../src/client/status/status-text.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import type { NodeStatus } from "../src/node/node-status.ts";
+import { VERSION } from "../src/node/version.ts";
 import type { ClusterReport } from "../src/report/cluster-report.ts";
 import { CALM } from "./node/calm.ts";
 import { LocalCluster } from "./node/local-cluster.ts";
@@ -42,7 +43,10 @@ describe("of a running cluster", () => {
     for (const { node, address } of [1, 2, 3].map((id) => cluster.node(id)))
       expect(all.stdout).toMatch(new RegExp(`│ +${node} │ ${address} +│ ready`));
     expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*well/g)).toHaveLength(4);
+    expect(all.stdout).toContain(`\nVersion: all 3 nodes run ${VERSION}.\n`);
     expect(all.status).toBe(0);
+    const json = await runKhonsu("status", "--address", address, "--json");
+    expect(JSON.parse(json.stdout)).toMatchObject(Array(3).fill({ sameVersion: true }));
 
     const stopped = cluster.node(3).address;
     await cluster.stop(3);
@@ -54,10 +58,12 @@ describe("of a running cluster", () => {
       1,
       expect.any(String),
     ]);
+    expect(responses).toMatchObject(Array(3).fill({ sameVersion: null }));
     expect(some.status).toBe(1);
 
     const text = await runKhonsu("status", "--address", `${stopped},${address}`);
     expect(text.stdout).toContain("\nNode 3 is missing: ");
+    expect(text.stdout).toContain(`\nVersion: nodes 1 and 2 run ${VERSION}; unknown for node 3.\n`);
     expect(text.status).toBe(1);
   });
 });

@@ -1,4 +1,4 @@
-/** `khonsu status`: shows nodes, shards, leaders and lag. */
+/** `khonsu status`: shows nodes, their versions, shards, leaders and lag. */
 import { setTimeout } from "node:timers/promises";
 import { Command } from "commander";
 import { type ConnectionFlags, wholeNumber, withNodes } from "../flags/options.ts";
@@ -12,7 +12,7 @@ interface StatusFlags extends ConnectionFlags {
 export function statusCommand(): Command {
   const command = new Command("status")
     .description(
-      "Shows the nodes of a cluster and its shards, with their leaders and lag. The exit status is 1 unless every node is ready.",
+      "Shows the nodes of a cluster with their versions, and its shards with their leaders and lag. The exit status is 1 unless every node is ready.",
     )
     .option("--json", "print the status of each node as a JSON array")
     .option("--all", "list all shards and partitions, even if there are many")
@@ -22,16 +22,27 @@ export function statusCommand(): Command {
 }
 
 async function status(flags: StatusFlags): Promise<void> {
-  const [{ fetchCluster }, { fetchReport }, { statusText }, { connectionOf }] = await Promise.all([
+  const [
+    { fetchCluster, knowsCluster },
+    { fetchReport },
+    { statusText },
+    { isSameVersion },
+    { connectionOf },
+  ] = await Promise.all([
     import("../client/status/fetch-status.ts"),
     import("../client/status/fetch-report.ts"),
     import("../client/status/status-text.ts"),
+    import("../client/status/versions.ts"),
     import("../client/connection.ts"),
   ]);
   const connection = await connectionOf(flags);
   const asJson = async () => {
     const responses = await fetchCluster(connection);
-    const text = `${JSON.stringify(responses, undefined, flags.watch === undefined ? 2 : 0)}\n`;
+    const versions = responses.map(({ status }) => status?.version ?? null);
+    const sameVersion = knowsCluster(responses) ? isSameVersion(versions) : null;
+    // The output is an array, so each of its elements has the result.
+    const elements = responses.map((response) => ({ ...response, sameVersion }));
+    const text = `${JSON.stringify(elements, undefined, flags.watch === undefined ? 2 : 0)}\n`;
     return { text, isReady: responses.every(({ status }) => status?.ready) };
   };
   const asText = async () => {

@@ -180,7 +180,8 @@ function percent(share: number): string {
   return `${(100 * share).toFixed(share < 0.01 ? 1 : 0)} %`;
 }
 
-function nodeList(nodes: readonly { readonly node: number }[]): string {
+/** Such as "node 1", or "nodes 1, 2 and 3". */
+export function nodeList(nodes: readonly { readonly node: number }[]): string {
   return `${nodes.length === 1 ? "node" : "nodes"} ${listOf(
     nodes.map(({ node }) => node),
     "and",

@@ -61,7 +61,8 @@ export async function fetchKnownCluster(connection: StatusConnection): Promise<r
   throw new CommandError("The node does not know its cluster yet: try again", { code: "KHONSU_UNAVAILABLE" });
 }
 
-function knowsCluster(responses: readonly StatusResponse[]): boolean {
+/** False while the nodes that respond are starting, and so cannot name the other members. */
+export function knowsCluster(responses: readonly StatusResponse[]): boolean {
   return newestOf(responses).placement.version > 0;
 }
 

@@ -11,6 +11,7 @@ import type {
   ShardReport,
   Verdict,
 } from "../../report/cluster-report.ts";
+import { isSameVersion, versionsText } from "./versions.ts";
 
 /** With more shards than this, only those with problems are listed, unless the user asks for all. */
 const SHARDS_MAX = 64;
@@ -27,7 +28,7 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
   const { nodes, shards, partitions = [] } = report;
   const troubled = shards.filter(({ troubles }) => troubles.length > 0);
   const listed = isAll || shards.length <= SHARDS_MAX ? shards : troubled;
-  const top = [heading(report, troubled.length), ...verdictLines(report.verdict)];
+  const top = [heading(report, troubled.length), ...verdictLines(report.verdict), ...versionLines(nodes)];
   const parts = [top.join("\n"), nodesTable(nodes)];
   if (listed.length > 0) parts.push(shardsTable(listed));
   if (listed.length < shards.length)
@@ -50,6 +51,13 @@ function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: n
 function verdictLines({ headline, level, points }: Verdict): string[] {
   if (level === "well") return [];
   return [LEVELS[level](`${printable(headline)}.`), ...points.map((point) => `  ${printable(point)}`)];
+}
+
+/** There is none while the node does not know its cluster. */
+function versionLines(nodes: readonly NodeReport[]): string[] {
+  if (nodes.length === 0) return [];
+  const text = printable(versionsText(nodes));
+  return [isSameVersion(nodes.map(({ version }) => version)) === false ? colors.yellow(text) : text];
 }
 
 function nodesTable(nodes: readonly NodeReport[]): string {
