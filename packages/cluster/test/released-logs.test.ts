@@ -1,5 +1,5 @@
 /**
- * Replays logs that release d1238d47 wrote and applied (TX-43). Each changes a table whose dictionary is near
+ * Replays logs that release 0.1.0+2 wrote and applied (TX-43). Each changes a table whose dictionary is near
  * the limit of its 8-bit indices, and that release refused many of the changes.
  */
 import { readFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Tests that a node serves data on which release d1238d47 had stopped. That release wrote the files, with one
+ * Tests that a node serves data on which release 0.1.0+2 had stopped. That release wrote the files, with one
  * node: concurrent commits overflowed a dictionary, and a split encountered a chunk above
  * `limits.messageBytes`.
  */

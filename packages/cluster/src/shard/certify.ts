@@ -130,7 +130,7 @@ export function resolveConflicts(transaction: ShardTransaction, context: Certify
   return { conflicts, dropped };
 }
 
-/** TB-19, TB-23. Released clients know the first refusal, and do not retry after it. */
+/** TB-19, TB-23. Clients before 0.4.0 know the first refusal, and do not retry after it. */
 function brokenGuard(transaction: ShardTransaction, context: CertifyContext): Refusal | undefined {
   const redefined = tableWithOtherRules(transaction, context.versions);
   if (redefined !== undefined) return { kind: "unmergeable", key: redefined, code: "KHONSU_STORAGE_FORMAT" };

@@ -116,7 +116,7 @@ export interface TableRules {
 /** @internal */
 export const NO_RULES: TableRules = { defaults: [], references: [], checks: [], referrers: [] };
 
-/** Undefined if there is no rule, so that the definition keeps the format of released clients. @internal */
+/** Undefined if there is no rule, so that clients before 0.4.0 can read the definition. @internal */
 export function rulesIfAny(rules: TableRules): TableRules | undefined {
   const { defaults, references, checks, referrers } = rules;
   return defaults.length + references.length + checks.length + referrers.length === 0 ? undefined : rules;

@@ -30,7 +30,7 @@ export interface TableDefinition {
 }
 
 const FORMAT = 1;
-/** Only a table with rules or partitions has this format, so that released clients can use all others. */
+/** Only a table with rules or partitions has this format, so that clients before 0.4.0 can use all others. */
 const RULES_FORMAT = 2;
 /** Only a table with a reference that sets some of its columns to null has this one. */
 const SET_NULL_FORMAT = 3;

@@ -44,7 +44,7 @@ function hashOfText(text: string): number {
   return 1 + (xxHash32(bytes, 1) >>> 12) * 2 ** 32 + (xxHash32(bytes, 2) >>> 0);
 }
 
-/** The first table whose rules are not those that the transaction names. A released client names none. */
+/** The first table whose rules are not those that the transaction names. Clients before 0.4.0 name none. */
 export function tableWithOtherRules(
   { guards, writes }: ShardTransaction,
   versions: Versions,

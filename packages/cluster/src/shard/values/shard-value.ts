@@ -490,7 +490,7 @@ export class ShardValue {
 
   /**
    * The value as plain Arrow streams, as sent to clients. Chunks with dictionaries are combined here, because
-   * released clients cannot widen them.
+   * clients before 0.1.0+3 cannot widen them.
    */
   rows(): readonly Uint8Array[] {
     const isAsStored =
