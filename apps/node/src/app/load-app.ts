@@ -40,8 +40,10 @@ export async function loadApp(path: string, { ended, onFile }: LoadOptions): Pro
     const what = why.startsWith(`${path}:`) ? why : `${path}: ${why}`;
     return new NodeError("KHONSU_APP_FAILED", `Cannot load the app ${what}`, cause);
   };
-  if (/\.[cm]?ts$/.test(path) && !process.features.typescript)
-    throw failed(`TypeScript needs Node 22.18 or newer, and this is ${process.versions.node}`);
+  if (/\.[cm]?ts$/.test(path) && !process.features.typescript) {
+    const remedy = "set NODE_OPTIONS=--experimental-strip-types, or use Node 22.18 or newer";
+    throw failed(`Node ${process.versions.node} does not run TypeScript here: ${remedy}`);
+  }
   const files = new Set<string>();
   const loaded = await importAnew(path, files, { ended, onFile }).catch(async (cause) => {
     ended.throwIfAborted();
