@@ -1,4 +1,4 @@
-/** `pnpm install-check app`: the files named `*.installed.ts`, on the project that it has installed. */
+/** `pnpm install-check`: the files named `*.installed.ts`, on a project that it has installed. */
 import { defineConfig, mergeConfig } from "vitest/config";
 import { repositoryConfig } from "./tools/properties/src/repository-config.ts";
 

@@ -2,11 +2,9 @@
  * Installs the tickets example outside the checkout, and runs the files `*.installed.ts` on it. The tests of
  * the sources have one copy of each package and of Arrow. Here the command has its own.
  */
-import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { runInstalledTests, TUTORIAL_TEST } from "./installed-tests.ts";
 import { type Packed, ROOT } from "./pack-all.ts";
 import { run } from "./run.ts";
 import { seconds } from "./seconds.ts";
@@ -17,15 +15,9 @@ const OLDER_ARROW = "older-arrow@npm:apache-arrow@21.0.0";
 
 export async function app(folder: string, packed: Packed): Promise<void> {
   await seconds("npm installed the tickets example", () => install(folder, packed));
-  await seconds("apps ran in the installed packages", async () => {
-    const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
-    const tests = spawn(process.execPath, [vitest, "run", "--config", "vitest.installed.config.ts"], {
-      cwd: ROOT,
-      env: { ...process.env, KHONSU_PROJECT: folder },
-      stdio: ["ignore", "inherit", "inherit"],
-    });
-    assert.equal((await once(tests, "exit"))[0], 0, "The tests of the installed packages have failed");
-  });
+  await seconds("apps ran in the installed packages", () =>
+    runInstalledTests({ KHONSU_PROJECT: folder }, "--exclude", TUTORIAL_TEST),
+  );
 }
 
 async function install(folder: string, packed: Packed): Promise<void> {

@@ -1,10 +1,13 @@
 /**
  * Checks that one installation from the git URL gives the command and the libraries, with npm and with pnpm.
+ * The tutorial continues from the installation of npm.
  */
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { runInstalledTests, TUTORIAL_TEST } from "./installed-tests.ts";
 import { newProject } from "./new-project.ts";
+import { installNode } from "./node-versions.ts";
 import { ROOT } from "./pack-all.ts";
 import { run } from "./run.ts";
 import { seconds } from "./seconds.ts";
@@ -28,6 +31,10 @@ export async function gitUrl(folder: string): Promise<void> {
       await run(npm, "node", "--input-type=module", "--eval", `console.log(${classes}.size)`),
       "1\n",
     );
+  });
+  await seconds("the tutorial ran on the oldest Node", async () => {
+    const env = { KHONSU_PROJECT: npm.folder, TUTORIAL_NODE: await installNode("oldest", folder) };
+    await runInstalledTests(env, TUTORIAL_TEST);
   });
   const pnpm = { folder: join(folder, "pnpm"), node };
   await seconds("pnpm installed the git URL, and it ran", async () => {

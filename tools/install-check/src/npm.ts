@@ -3,17 +3,17 @@
  * cluster that loses its leader.
  */
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { checkTypes } from "./check-types.ts";
 import { newProject } from "./new-project.ts";
+import { installNode, type NodeVersion } from "./node-versions.ts";
 import type { Packed } from "./pack-all.ts";
 import { run } from "./run.ts";
 import { seconds } from "./seconds.ts";
 import { runExample, useCommand, useOwnStorage, useSql, useThreads } from "./use.ts";
 
 export async function npm(folder: string, packed: Packed): Promise<void> {
-  const workspace = async (which: "oldest" | "newest" | "tooOld") => ({
+  const workspace = async (which: NodeVersion) => ({
     folder: join(folder, "project"),
     node: await installNode(which, folder),
   });
@@ -44,18 +44,4 @@ export async function npm(folder: string, packed: Packed): Promise<void> {
     const report = JSON.parse(await run(oldest, "npx", "khonsu", "demo", "--json", "--seconds", "3"));
     assert.equal(report.ok, true);
   });
-}
-
-/** The versions of Node that the check uses. The oldest is the one that the packages' `engines` name. */
-const VERSIONS = { oldest: "22.12.0", newest: "latest", tooOld: "18" } as const;
-
-/**
- * Installs one of these versions.
- * @returns the directory of its `node`
- */
-async function installNode(which: keyof typeof VERSIONS, folder: string): Promise<string> {
-  const workspace = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
-  mkdirSync(workspace.folder, { recursive: true });
-  await run(workspace, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
-  return join(workspace.folder, "node_modules/node/bin");
 }

@@ -9,7 +9,7 @@ const hasEtcdctl = spawnSync("etcdctl", ["version"]).status === 0;
 
 for (const [name, steps] of Object.entries(WALKS)) {
   test.runIf(name !== "etcd" || (hasEtcd && hasEtcdctl))(`the commands for ${name} work`, async () => {
-    await using terminal = new Terminal();
+    await using terminal = Terminal.withCheckout();
     for (const step of steps) await step(terminal);
   });
 }

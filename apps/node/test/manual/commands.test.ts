@@ -1,6 +1,6 @@
 /**
  * Each shell command of the README and the manual must be a step of a walk, or be listed with the reason why
- * it is not. cli-doc.long.test.ts runs the sessions of docs/cli.md.
+ * it is not. Two pages have tests of their own, which take the commands from their blocks.
  */
 import { expect, test } from "vitest";
 import { commandsIn, PAGES, textOf } from "./pages.ts";
@@ -63,6 +63,12 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
   "they only name a program or an option": ["npx khonsu", "node --max-semi-space-size=64"],
 };
 
+/** The blocks that cli-doc.long.test.ts and tutorial.installed.ts run. */
+const RUN_FROM_THE_PAGE: ReadonlyMap<string, RegExp> = new Map([
+  ["docs/cli.md", /^```console\n.*?^```$/gms],
+  ["docs/tutorial.md", /^```sh\n.*?^```$/gms],
+]);
+
 test("commands are found in blocks with any label of a shell, and in sentences", () => {
   const text =
     "Run `khonsu get\na` or `khonsu get`, not `get a`.\n```bash\nls \\\n  -l # all\n```\n```ts\nf()\n```";
@@ -70,11 +76,10 @@ test("commands are found in blocks with any label of a shell, and in sentences",
 });
 
 test("every command of the manual is run or has a reason, and no other is listed", () => {
-  const withoutSessions = (page: string) =>
-    page === "docs/cli.md" ? textOf(page).replaceAll(/^```console\n.*?^```$/gms, "") : textOf(page);
+  const restOf = (page: string) => textOf(page).replace(RUN_FROM_THE_PAGE.get(page) ?? "", "");
   const walked = Object.values(WALKS).flatMap((steps) => steps.flatMap(({ commands = [] }) => commands));
   const sorted = (commands: readonly string[]) => [...new Set(commands)].sort();
   expect(sorted([...walked, ...Object.values(NOT_HERE).flat()])).toEqual(
-    sorted(PAGES.map(withoutSessions).flatMap(commandsIn)),
+    sorted(PAGES.map(restOf).flatMap(commandsIn)),
   );
 });

@@ -10,7 +10,7 @@ const PROGRAM =
 /** `khonsu put` only names a command. */
 const NAME = /^khonsu \w+$/;
 /** Any other block counts as commands, so that none escapes under a new label. */
-const LANGUAGES = ["ts", "js", "jsx", "json", "yaml", "sql", "python", "java", "mermaid"];
+const LANGUAGES = ["ts", "js", "tsx", "jsx", "html", "json", "yaml", "sql", "python", "java", "mermaid"];
 
 export const PAGES = ["README.md", ...globSync("docs/*.md", { cwd: ROOT })];
 
@@ -18,22 +18,34 @@ export function textOf(page: string): string {
   return readFileSync(`${ROOT}/${page}`, "utf8");
 }
 
-/** The first block of a language on a page. */
-export function blockOf(page: string, language: string): string {
-  return [...textOf(page).matchAll(BLOCK)].find(([, label]) => label === language)![2]!;
+export interface Block {
+  readonly language: string;
+  readonly code: string;
 }
 
-/** The commands of a text, each on one line and without its comment. */
+export function blocksOf(page: string): Block[] {
+  return [...textOf(page).matchAll(BLOCK)].map(([, language = "", code = ""]) => ({ language, code }));
+}
+
+/** The first block of a language on a page. */
+export function blockOf(page: string, language: string): string {
+  return blocksOf(page).find((block) => block.language === language)!.code;
+}
+
+/** The commands in the code of a block, each on one line and without its comment. */
+export function linesOf(code: string): string[] {
+  const lines = code
+    .replaceAll(/\\\n */g, "")
+    .trim()
+    .split("\n");
+  return lines.map((line) => line.replace(/ +# .*/, "").trim());
+}
+
+/** The commands in the blocks and sentences of a text. */
 export function commandsIn(text: string): string[] {
   const lines = [...text.matchAll(BLOCK)]
     .filter(([, label]) => !LANGUAGES.includes(label!))
-    .flatMap(([, , code]) =>
-      code!
-        .replaceAll(/\\\n */g, "")
-        .trim()
-        .split("\n"),
-    )
-    .map((line) => line.replace(/ +# .*/, "").trim());
+    .flatMap(([, , code]) => linesOf(code!));
   const spans = [...text.replaceAll(BLOCK, "").matchAll(/`([^`]+)`/g)]
     .map(([, span]) => span!.replaceAll(/\s+/g, " "))
     .filter((span) => PROGRAM.test(span) && !NAME.test(span));

@@ -1,0 +1,17 @@
+/** Installs other versions of Node than the one that runs the check. */
+import { mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { run } from "./run.ts";
+
+/** The oldest is the one that the packages' `engines` name. */
+const VERSIONS = { oldest: "22.12.0", newest: "latest", tooOld: "18" } as const;
+
+export type NodeVersion = keyof typeof VERSIONS;
+
+/** @returns the directory of its `node`, within `folder` */
+export async function installNode(which: NodeVersion, folder: string): Promise<string> {
+  const workspace = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
+  mkdirSync(workspace.folder, { recursive: true });
+  await run(workspace, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
+  return join(workspace.folder, "node_modules/node/bin");
+}
