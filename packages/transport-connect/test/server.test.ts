@@ -185,6 +185,22 @@ test("stop lets a request finish, and sends GOAWAY", async () => {
   expect(running[0]!.connections).toBe(0);
 });
 
+test("a request that the GOAWAY of a stop refuses has no effect", async () => {
+  const paths: unknown[] = [];
+  const server = await start({ http: ({ url }) => paths.push(url) > 0 });
+  // Node's client would send its frames only in a later turn.
+  const settings = Buffer.from("000000040000000000", "hex");
+  const get = Buffer.from("000006010500000001828684410161", "hex");
+  const socket = tcpConnect({ host: "127.0.0.1", port: server.port, noDelay: true }).on("error", () => {});
+  socket.write(Buffer.concat([Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), settings]));
+  await once(socket, "data");
+  // From here, the server reads its sockets once more before it writes.
+  await new Promise((resolve) => setImmediate(resolve));
+  socket.write(get);
+  await server.stop();
+  expect(paths).toEqual([]);
+});
+
 test("stop closes requests that do not finish", async () => {
   const server = await start({ http: () => true });
   const failed = expect(get1(`http://127.0.0.1:${server.port}/`)).rejects.toThrow(

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { checkTypes } from "./check-types.ts";
+import { endLinks } from "./ending-links.ts";
 import { newProject } from "./new-project.ts";
 import { installNode, type NodeVersion } from "./node-versions.ts";
 import type { Packed } from "./pack-all.ts";
@@ -31,6 +32,7 @@ export async function npm(folder: string, packed: Packed): Promise<void> {
       await useCommand(used);
     });
   }
+  await seconds("links between nodes ended on the oldest Node", () => endLinks(oldest));
   await useSql(newest);
   await runExample(newest, "example.ts");
   await useOwnStorage(newest);

@@ -29,9 +29,13 @@ export class Connection {
     this.#session = session;
   }
 
-  /** Ends the connection and its streams. */
+  /**
+   * Ends the connection and its streams in the next turn. The caller often reacts to a frame, and Node 22.12
+   * would free the stream that its parser is still using.
+   */
   destroy(): void {
-    this.#session.destroy(new Error("the connection is closed"), constants.NGHTTP2_CANCEL);
+    const error = new Error("the connection is closed");
+    setImmediate(() => this.#session.destroy(error, constants.NGHTTP2_CANCEL));
   }
 
   /** Calls the gRPC method `path` once the session is connected. */

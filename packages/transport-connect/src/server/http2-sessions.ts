@@ -5,6 +5,7 @@
  * ends.
  */
 import { constants, type Http2Session, type ServerHttp2Session } from "node:http2";
+import { closeSession } from "./close-session.ts";
 import type { ServerLimits } from "./limits.ts";
 
 interface Watched {
@@ -56,20 +57,19 @@ export class Http2Sessions {
   /** Tells a client that there are too many connections. */
   refuse(session: ServerHttp2Session): void {
     session.on("error", () => {});
-    session.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, 0, Buffer.from("too many connections"));
-    session.close();
+    closeSession(session, constants.NGHTTP2_ENHANCE_YOUR_CALM, Buffer.from("too many connections"));
   }
 
   /** Lets open streams finish, and accepts no new ones. */
   close(): void {
     clearInterval(this.#timer);
-    for (const session of this.#sessions.keys()) session.close();
+    for (const session of this.#sessions.keys()) closeSession(session);
   }
 
   #look(): void {
     for (const [session, watched] of this.#sessions) {
       if (watched.streams > 0 || inUse.get(session)?.() === true) this.#probeLiveness(session, watched);
-      else if (watched.wasIdle) session.close();
+      else if (watched.wasIdle) closeSession(session);
       else watched.wasIdle = true;
     }
   }
