@@ -201,6 +201,27 @@ test("a request that the GOAWAY of a stop refuses has no effect", async () => {
   expect(paths).toEqual([]);
 });
 
+test("a request whose headers are still arriving at a stop is refused", async () => {
+  const paths: unknown[] = [];
+  const server = await start({ http: ({ url }) => paths.push(url) > 0 });
+  const socket = tcpConnect({ host: "127.0.0.1", port: server.port, noDelay: true }).on("error", () => {});
+  let received = "";
+  socket.on("data", (bytes) => (received += bytes.toString("hex")));
+  const [settings, begun, rest] = ["000000040000000000", "0000060105000000018286", "84410161"];
+  const [settingsAcknowledged, refused] = ["000000040100000000", "00000403000000000100000007"];
+  socket.write(
+    Buffer.concat([Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), Buffer.from(settings + begun, "hex")]),
+  );
+  await expect.poll(() => received).toContain(settingsAcknowledged);
+  // The GOAWAY counts this stream as received, and its headers are complete before the session is closed.
+  await new Promise((resolve) => setImmediate(resolve));
+  socket.write(Buffer.from(rest, "hex"));
+  const stopped = server.stop();
+  await expect.poll(() => received).toContain(refused);
+  await stopped;
+  expect(paths).toEqual([]);
+});
+
 test("stop closes requests that do not finish", async () => {
   const server = await start({ http: () => true });
   const failed = expect(get1(`http://127.0.0.1:${server.port}/`)).rejects.toThrow(

@@ -5,7 +5,7 @@
  * within the parser, and Node 22.12 then frees the stream that the parser is using, which corrupts the heap.
  * So the GOAWAY is sent first, and the session is closed in the next turn, when no further request gets in.
  */
-import { constants, type Http2Session } from "node:http2";
+import { constants, type Http2Session, type Http2Stream } from "node:http2";
 
 const closing = new WeakSet<Http2Session>();
 
@@ -22,9 +22,14 @@ export function closeSession(
 }
 
 /**
- * A request that arrives on such a session must be ignored. The GOAWAY ends its stream, and tells the client
- * that it has had no effect.
+ * Refuses a request whose session is being closed, which tells the client that it has had no effect. The
+ * GOAWAY ends such a stream itself, unless its headers had already begun to arrive.
+ *
+ * @returns whether the caller has to ignore the request
  */
-export function isClosing(session: Http2Session): boolean {
-  return closing.has(session);
+export function refuseIfClosing(stream: Http2Stream): boolean {
+  const { session } = stream;
+  if (session !== undefined && !closing.has(session)) return false;
+  setImmediate(() => stream.close(constants.NGHTTP2_REFUSED_STREAM));
+  return true;
 }

@@ -7,7 +7,7 @@ import { createServer as createHttp2Server, type Http2Server } from "node:http2"
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
 import { certifier, keepChains } from "./certificate.ts";
-import { closeSession, isClosing } from "./close-session.ts";
+import { closeSession, refuseIfClosing } from "./close-session.ts";
 import { type NodeHandler, respondWithText } from "./connect-handler.ts";
 import type { NodeRequest } from "./connection-info.ts";
 import { type ConnectionSlots, nameOf, type Rank } from "./connection-slots.ts";
@@ -123,10 +123,10 @@ export class Listener {
     });
     server.on("request", (request, response) => {
       const { session } = request.stream;
-      if (session === undefined || isClosing(session)) return;
+      if (refuseIfClosing(request.stream)) return;
       if (this.#admits(request)) return handler(request, response);
       respondWithText(response, 503, "too many connections");
-      closeSession(session);
+      closeSession(session!);
     });
     server.on("sessionError", () => {});
     return server;
