@@ -43,7 +43,8 @@ describe("of a running cluster", () => {
     for (const { node, address } of [1, 2, 3].map((id) => cluster.node(id)))
       expect(all.stdout).toMatch(new RegExp(`│ +${node} │ ${address} +│ ready`));
     expect(all.stdout.match(/│ +[0-3] │ +[123] │ [123 ]+│.*well/g)).toHaveLength(4);
-    expect(all.stdout).toContain(`\nVersion: all 3 nodes run ${VERSION}.\n`);
+    expect(all.stdout).toMatch(/^.*all well\n\n┌.*\n.* Version │\n/);
+    expect(all.stdout.split(`│ ${VERSION.padEnd("Version".length)} │\n`)).toHaveLength(4);
     expect(all.status).toBe(0);
     const json = await runKhonsu("status", "--address", address, "--json");
     expect(JSON.parse(json.stdout)).toMatchObject(Array(3).fill({ sameVersion: true }));

@@ -60,7 +60,7 @@ test("a cluster in the middle of an upgrade is ready, and its versions are shown
 test("a node that does not know its cluster yet claims nothing about the others", async () => {
   const placement = { ...sampleStatuses(300)[0]!.placement, version: 0 };
   const address = await serve([{ version: "0.5.0", members: [], shards: [], placement }]);
-  expect((await runKhonsu("status", "--address", address)).stdout).not.toContain("Version");
+  expect((await runKhonsu("status", "--address", address)).stdout).not.toMatch(/^Version/m);
   const json = await runKhonsu("status", "--address", address, "--json");
   expect(JSON.parse(json.stdout)).toMatchObject([{ sameVersion: null }]);
 });

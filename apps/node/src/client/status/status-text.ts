@@ -53,11 +53,12 @@ function verdictLines({ headline, level, points }: Verdict): string[] {
   return [LEVELS[level](`${printable(headline)}.`), ...points.map((point) => `  ${printable(point)}`)];
 }
 
-/** There is none while the node does not know its cluster. */
+/** There is none if all nodes run one release, because scripts rely on the lines of a healthy cluster. */
 function versionLines(nodes: readonly NodeReport[]): string[] {
-  if (nodes.length === 0) return [];
+  const isSame = isSameVersion(nodes.map(({ version }) => version));
+  if (isSame === true) return [];
   const text = printable(versionsText(nodes));
-  return [isSameVersion(nodes.map(({ version }) => version)) === false ? colors.yellow(text) : text];
+  return [isSame === false ? colors.yellow(text) : text];
 }
 
 function nodesTable(nodes: readonly NodeReport[]): string {
@@ -74,6 +75,7 @@ function nodesTable(nodes: readonly NodeReport[]): string {
       "p99",
       "Memory",
       "Disk free",
+      "Version",
     ],
     nodes.map(nodeRow),
     [0, 3, 4, 5, 6, 7, 8, 9, 10],
@@ -84,7 +86,7 @@ function nodeRow(node: NodeReport): Table.Cell[] {
   const { committedPerSecond, inDoubt, latencyMs, memory, standing, storage } = node;
   const start = [String(node.node), printable(node.address)];
   // The reason for the missing response is printed above the table.
-  if (standing === "silent") return [...start, { content: colors.red("unreachable"), colSpan: 9 }];
+  if (standing === "silent") return [...start, { content: colors.red("unreachable"), colSpan: 10 }];
   return [
     ...start,
     standing === "ready" ? colors.green("ready") : colors.yellow(standing),
@@ -96,6 +98,7 @@ function nodeRow(node: NodeReport): Table.Cell[] {
     ms(latencyMs?.p99),
     bytes(memory?.residentBytes),
     bytes(storage?.freeBytes),
+    printable(node.version ?? "–"),
   ];
 }
 
