@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { count } from "./count.ts";
+import { count, rounded } from "./count.ts";
 import { curvesOf } from "./curves.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "./row.ts";
@@ -61,10 +61,6 @@ export function sameColumns(details: readonly Detail[]): Detail[][] {
 
 function columnsOf(detail: Detail): string {
   return JSON.stringify(Object.keys(detail));
-}
-
-function rounded(value: number): number {
-  return Number(value.toPrecision(3));
 }
 
 /** Saves the results of a suite: a data file, and a plot if it has curves. */

@@ -4,6 +4,7 @@
  * client and of Python. Then the memory that a node needs for such a table, with an index, while its rows are
  * updated.
  */
+
 import { type ChildProcess, execFile, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -26,6 +27,7 @@ import {
 } from "../cluster/large-table.ts";
 import type { Usage } from "../cluster/usage-probe.ts";
 import { median } from "../compare.ts";
+import { rounded } from "../report/count.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
 
@@ -193,8 +195,4 @@ function duckdbSeconds(directory: string, path: string): Promise<number | undefi
     ({ stdout }) => rounded(Number(stdout.trim().split("\n").at(-1))),
     () => undefined,
   );
-}
-
-function rounded(value: number): number {
-  return Number(value.toPrecision(3));
 }

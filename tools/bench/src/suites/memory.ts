@@ -2,6 +2,7 @@
  * How the memory and the restart of a store grow with its data. Order entry is loaded in several sizes, and a
  * line through the results gives a fixed part and a factor of the data.
  */
+
 import { Contest } from "../orders/contest.ts";
 import { batchesOf } from "../orders/khonsu/embedded.ts";
 import { ChildStore } from "../orders/stores/child-store.ts";
@@ -9,6 +10,7 @@ import { NodeStore } from "../orders/stores/node-store.ts";
 import { type Scale, scaleOf } from "../orders/workload/distributions.ts";
 import { TABLE_NAMES } from "../orders/workload/schema.ts";
 import type { Progress } from "../progress.ts";
+import { rounded } from "../report/count.ts";
 import { lineThrough } from "../report/line.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
@@ -78,8 +80,4 @@ function mebibytesOf(scale: Scale): number {
   let bytes = 0;
   for (const table of TABLE_NAMES) for (const { data } of batchesOf(table, scale)) bytes += data.byteLength;
   return bytes / 2 ** 20;
-}
-
-function rounded(value: number): number {
-  return Number(value.toPrecision(3));
 }

@@ -1,12 +1,11 @@
 /** The time of one operation and the memory when one dimension of a store with tables grows tenfold. */
+import { rounded } from "../report/count.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import { compareScenarios, type ScenarioCase } from "../tables/compare-scenarios.ts";
 import { DIMENSIONS } from "../tables/dimensions.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const FACTOR = 10;
-
-const rounded = (value: number): number => Number(value.toPrecision(3));
 
 /** @param scale the factor for all sizes */
 export function scalingCases(scale: number, operations = 10_000): ScenarioCase[] {

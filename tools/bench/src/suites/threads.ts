@@ -1,8 +1,10 @@
 /** One store in two threads, beside one thread, two separate stores, node:sqlite and lmdb. */
+
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { builtProgram } from "../../../one-package/src/built-program.ts";
 import { compare } from "../compare.ts";
+import { rounded } from "../report/count.ts";
 import type { Detail, MeasuredRow, SuiteResult } from "../report/row.ts";
 import type { Counted } from "../threads/bench-thread.ts";
 import { stepsFor } from "../threads/compute.ts";
@@ -42,7 +44,6 @@ export interface ThreadsPlan {
 }
 
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
-const rounded = (value: number) => Number(value.toPrecision(3));
 const quantile = (numbers: readonly number[], share: number) =>
   numbers.toSorted((a, b) => a - b)[Math.floor(share * numbers.length)] ?? 0;
 
