@@ -26,9 +26,9 @@ export class DesksWindow {
     await this.#page.locator("input").fill(person);
   }
 
-  /** @param places each such as "Window on Mon" */
-  async click(...places: readonly string[]): Promise<void> {
-    for (const place of places) await this.#page.click(`[title="${place}"]`);
+  /** @param desks each such as "Window on Mon" */
+  async click(...desks: readonly string[]): Promise<void> {
+    for (const desk of desks) await this.#page.click(`[title="${desk}"]`);
   }
 
   /** Waits until the page shows exactly these desks as taken, each with a text such as "Ann held". */

@@ -96,13 +96,13 @@ test.skipIf(browser === undefined)("each step of the tutorial has the result tha
   const [ann, bob] = [await open(), await open()];
   const booked: Record<string, string> = { "Window on Mon": "Ann booked" };
   const bothShow = (more = {}) => Promise.all([ann, bob].map((each) => each.shows({ ...booked, ...more })));
-  for (const [person, places] of Object.entries({
+  for (const [person, desks] of Object.entries({
     Cem: ["Library on Mon", "Library on Tue", "Window on Fri"],
     Bob: ["Garden on Tue", "Corner on Wed", "Garden on Thu"],
   })) {
     await bob.become(person);
-    await bob.click(...places);
-    for (const place of places) booked[place] = `${person} booked`;
+    await bob.click(...desks);
+    for (const desk of desks) booked[desk] = `${person} booked`;
   }
   await bothShow();
   await bob.click("Window on Mon");
