@@ -13,6 +13,7 @@ import { mapSubject } from "../peers/map.ts";
 import { sqliteSubject } from "../peers/sqlite.ts";
 import type { SuiteResult } from "../report/row.ts";
 import { pickKeys } from "../workload.ts";
+import { recordMemory } from "./record-memory.ts";
 import type { SuiteOptions } from "./suite.ts";
 
 const KEYS = 10_000;
@@ -182,8 +183,9 @@ export function coreCases(scale: number): BenchCase[] {
 
 export async function core({ quick, progress }: SuiteOptions): Promise<SuiteResult> {
   const rounds = quick ? 3 : 7;
+  const details = await recordMemory(quick ? 100_000 : 1_000_000);
   return {
     rows: await compare(coreCases(quick ? 0.25 : 1), { suite: "core", rounds, progress }),
-    details: [],
+    details,
   };
 }

@@ -10,6 +10,7 @@ import { silent } from "../progress.ts";
 import { jsonRow, type MeasuredRow } from "../report/row.ts";
 import { durableCase } from "./durable.ts";
 import { failover } from "./failover.ts";
+import { recordMemory } from "./record-memory.ts";
 import { childrenOfBusyParent, insertCase } from "./rules.ts";
 import { twoRowsCases } from "./two-rows.ts";
 import { sumCase } from "./whole-table.ts";
@@ -36,6 +37,11 @@ async function expectAllRun(suite: string, cases: readonly BenchCase[]): Promise
   expect(rows.map((row) => `${row.case}: ${row.subject}`)).toEqual(wanted);
   expectWhole(rows);
 }
+
+test("core: a record takes more memory under a key of its own than as a row", async () => {
+  const [row, key] = (await recordMemory(100_000)).map((layout) => Number(layout["bytes each"]));
+  expect(key).toBeGreaterThan(2 * row!);
+});
 
 test("rows: Khonsu and each peer change rows, and whole reads follow", () =>
   expectAllRun("rows", [...twoRowsCases([100], 0.001), sumCase(1000, 1)]));

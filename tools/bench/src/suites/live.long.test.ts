@@ -9,5 +9,6 @@ test("each commit reruns one query, and the bundles build", async () => {
   const counts = { commits: 0, reruns: 0 };
   await compare([commitCase(100, 50, counts)], { suite: "live", rounds: 1, progress: silent });
   expect(counts).toEqual({ commits: 120, reruns: 120 });
-  expect(await bundleSizes()).not.toEqual([]);
+  const client = (await bundleSizes()).find(({ bundle }) => String(bundle).startsWith("app client"));
+  expect(client?.["on demand, kB"]).toBeGreaterThan(Number(client?.["gzipped kB"]));
 });
