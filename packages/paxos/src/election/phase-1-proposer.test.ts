@@ -99,6 +99,17 @@ test("a long response arrives in ordered parts, and counts for the slots that it
   expect(proposer.valueAt(slot(3))).toBeUndefined();
 });
 
+test("a part that ends with empty slots says nothing about the slots after them", () => {
+  const proposer = new Proposer(OWN, slot(1));
+  proposer.onPromise(IDS[0]!, promise());
+  proposer.onPromise(IDS[1]!, promise({ through: slot(2), entries: [accepted(1, 1)] }));
+  expect(proposer.isPreparedFrom(slot(1), group(3))).toBe(false);
+  expect(proposer.isPreparedAt(slot(proposer.last + 1), group(3))).toBe(false);
+  proposer.onPromise(IDS[1]!, promise({ from: slot(3), entries: [accepted(3, 1)] }));
+  expect(proposer.isPreparedFrom(slot(1), group(3))).toBe(true);
+  expect(proposer.valueAt(slot(3))).toEqual(accepted(3, 1).entry);
+});
+
 test("slots that an acceptor knows to be decided must be learned before they are prepared", () => {
   const proposer = new Proposer(OWN, slot(1));
   proposer.onPromise(IDS[0]!, promise());

@@ -61,6 +61,7 @@ export class Proposer {
     for (const { slot, ballot, entry } of message.entries) this.report(slot, ballot, entry);
     for (const at of message.doubtful) response.doubtful.add(at);
     for (const at of message.doubtful) if (at > this.highest) this.highest = at;
+    if (message.through > this.highest) this.highest = message.through;
     response.next = message.through === NO_SLOT ? NO_SLOT : slotAfter(message.through);
     return true;
   }
@@ -97,7 +98,10 @@ export class Proposer {
     return knowing.sort((a, b) => a - b);
   }
 
-  /** The highest slot in which an entry was accepted, or may have been. */
+  /**
+   * The highest slot in which an entry was accepted or may have been, or at which a part of a promise ended.
+   * Only complete promises thus count for the slot after it, and they count for all later ones too.
+   */
   get last(): Slot {
     return this.highest;
   }
