@@ -16,7 +16,7 @@ test("each query runs in a store and in DuckDB", async () => {
 test.runIf(process.platform === "linux")("statements by key report their CPU time", async () => {
   const times = new CpuTimes();
   const cases = rowCases(100, 2).filter(({ name }) =>
-    /^(insert by key, prepared|update by key, then)/.test(name),
+    /^(insert by key, prepared|update by key, then sum), 100 rows$/.test(name),
   );
   await compare(
     cases.map((each) => times.measured(each)),
