@@ -55,6 +55,7 @@ const WRITES: Call[] = [
   (tx) => tx.write("t", Plain.toBatch([NEW_ROW])),
   (tx) => tx.write("t", Plain.toBatch([...ROWS, SAME_CODE])),
   (tx) => tx.write("t", Priced.toBatch([PRICED_ROW])),
+  (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW])),
   (tx) => tx.upsert("t", Priced.toBatch([PRICED_ROW])),
   (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW]), { keyColumn: "code" }),
   (tx) => tx.append("t", Plain.toBatch([NEW_ROW])),
@@ -193,6 +194,42 @@ test.each([
     expect(await db.transact((tx) => Plain.rows(tx.read("t")!))).toEqual(isCommitted ? [NEW_ROW] : ROWS);
   },
 );
+
+const drop: Call = (tx) => tx.delete("t");
+const writeOne: Call = (tx) => tx.write("t", Plain.toBatch([NEW_ROW]));
+const upsertByCode: Call = (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW]), { keyColumn: "code" });
+const upsertSameCode: Call = (tx) => tx.table("t", Plain).upsert(SAME_CODE);
+const upsertPriced: Call = (tx) => tx.table("t", Priced).upsert(PRICED_ROW);
+const defineIndexed: Call = (tx) => tx.defineTable("t", Indexed);
+const getByCode: Call = (tx) => tx.table("t", Indexed).by("byCode").get(0);
+const definePriced: Call = (tx) => tx.defineTable("t", Priced);
+
+/** The random calls below reach these only in their large size. */
+test.each<[string, Call[], Call]>([
+  ["a discarded definition", [defineIndexed, drop], (tx) => tx.defineTable("t", ByCode)],
+  ["a discarded batch", [(tx) => tx.upsert("t", Priced.toBatch([PRICED_ROW])), drop], upsertSameCode],
+  ["discarded rows by two keys", [upsertByCode, upsertPriced, drop], upsertSameCode],
+  ["rows on top of a whole write", [writeOne, upsertByCode, definePriced], definePriced],
+  ["a definition after rows", [(tx) => tx.table("t", Plain).delete(0), definePriced, getByCode], drop],
+  [
+    "a definition that own rows have met",
+    [(tx) => tx.table("t", Indexed).upsert(NEW_ROW), defineIndexed],
+    (tx) => tx.table("t", Sized).upsert(NEW_ROW),
+  ],
+  [
+    "a deletion that declares, and a row that does not",
+    [(tx) => tx.table("t", Indexed).delete(1), upsertSameCode],
+    drop,
+  ],
+  ["a whole write after a definition that rows refuse", [upsertSameCode, defineIndexed, writeOne], writeOne],
+])("%s, beside a write that it replaces", async (_, own, other) => {
+  for (const start of Object.values(STARTS)) await check(start, own, other, { onConflict: "replace" });
+});
+
+test("a definition and a whole write replace those of another first writer", async () => {
+  const both: Call = (tx) => [defineIndexed(tx), writeOne(tx)];
+  expect(await check(STARTS.absent!, [both], both, { onConflict: "replace" })).toBe(true);
+});
 
 test.each(Object.entries(STARTS))("three calls beside a write of a table that is %s", async (_, start) => {
   const random = new Random(1);

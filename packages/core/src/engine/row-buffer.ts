@@ -154,6 +154,8 @@ export class RowBuffer implements KeyedRows {
   declare newTableSchema?: Schema | undefined;
   /** Those through which rows were written whose conflicts may be resolved (RW-23). */
   declare rowTypes: readonly Pick<SomeRowType, "schema" | "isDeclaring">[];
+  /** Whether a serializable transaction has given some of the rows as a batch (RW-23). */
+  declare hasBatches: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */
   declare entries: (BufferIndex | undefined)[] | undefined;
   /** The writes since the last source. Undefined before the first. */
@@ -177,6 +179,7 @@ export class RowBuffer implements KeyedRows {
     this.mayHaveMoved = false;
     this.takesDefaults = true;
     this.rowTypes = NONE;
+    this.hasBatches = false;
     this.entries = undefined;
     this.laterWrites = undefined;
     this.byKey = undefined;

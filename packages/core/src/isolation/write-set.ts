@@ -58,6 +58,17 @@ export type Expectation =
   | { readonly kind: "version"; readonly timestamp: CommitTimestamp }
   | { readonly kind: "absent" };
 
+/** What has accepted the writes of a key (RW-23). */
+export interface WriteBasis<V> {
+  /** The committed value that the transaction saw. */
+  readonly seen: V | undefined;
+  /**
+   * The steps that were applied to that value, if a put or a deletion has discarded them. "put" if the first
+   * write was a put, which has met only the definition.
+   */
+  readonly earlier: WriteOperation<V> | "put" | undefined;
+}
+
 export class WriteEntry<V, P> implements WriteResult<V> {
   declare readonly key: string;
   declare readonly operation: WriteOperation<V>;
@@ -76,11 +87,8 @@ export class WriteEntry<V, P> implements WriteResult<V> {
   declare ownsDefinition: boolean;
   /** The committed value whose definition a put has taken over. Null if it has taken over none. */
   declare inheritsFrom: V | undefined | null;
-  /**
-   * Set if a put or a deletion has taken the place of earlier writes. These were accepted by the definition
-   * of the value that the transaction saw, and possibly by its columns.
-   */
-  declare discarded: { readonly seen: V | undefined; readonly usedColumns: boolean } | undefined;
+  /** Set if a serializable transaction has written the key more than once. */
+  declare basis: WriteBasis<V> | undefined;
   /** Whether the key is protected as a whole. A write of rows or a merge may accompany that. */
   declare isEnsured: boolean;
   /** Set by validation: the old value, the new value, and the newest version of the key if it has a chain. */
@@ -109,7 +117,7 @@ export class WriteEntry<V, P> implements WriteResult<V> {
     this.isReadBack = false;
     this.ownsDefinition = false;
     this.inheritsFrom = null;
-    this.discarded = undefined;
+    this.basis = undefined;
     this.isEnsured = operation.kind === "ensure";
     this.base = undefined;
     this.result = undefined;

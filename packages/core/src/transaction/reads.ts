@@ -133,7 +133,7 @@ export function readOwn(state: TransactionState, entry: Entry, isLookup = false)
 
 /**
  * A value with the columns and the definition that the key has for the transaction. Its rows may lack the
- * transaction's own changes, and it does not count as read.
+ * transaction's own changes. It counts as read only if the committed rows refuse those changes (RW-21).
  */
 export function definingValue(state: TransactionState, key: string): Value | undefined {
   const operation = state.entry(key)?.operation;
@@ -141,7 +141,12 @@ export function definingValue(state: TransactionState, key: string): Value | und
   if (operation?.kind === "put") return operation.value;
   if (operation?.kind === "delete") return undefined;
   const visible = state.visible(key)?.value;
-  return operation instanceof MergeOperation ? operation.definedOver(visible, state.snapshot) : visible;
+  if (!(operation instanceof MergeOperation)) return visible;
+  try {
+    return operation.definedOver(visible, state.snapshot);
+  } catch (error) {
+    throw noteRefusal(state, key, error, true);
+  }
 }
 
 /** Like `noteDefinitionRead`, for a read on which the program may base a write of the whole table. */

@@ -6,37 +6,84 @@
 import { sameSchema } from "../arrow/same-schema.ts";
 import { planOf, writtenColumnsOf } from "../engine/draft.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
+import { isTableBy, Table } from "../engine/table.ts";
 import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
+import type { WriteBasis } from "../isolation/write-set.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { isRefusal } from "../table/refusal.ts";
 import type { TableChange } from "../table/table-change.ts";
 import type { Entry } from "./conflict-policy.ts";
-import { MergeOperation } from "./merge-operation.ts";
+import { isAddition, MergeOperation } from "./merge-operation.ts";
 
 /** Whether the writes of an entry mean the same over the newest value as over the one that they saw. */
 export function keepsMeaning(entry: Entry, committed: Value | undefined): boolean {
-  const { key, operation, discarded, ownsDefinition } = entry;
-  if (discarded !== undefined) {
-    const { seen, usedColumns } = discarded;
-    if (!isDefinedAlike(seen, committed)) return false;
-    if (usedColumns && committed !== undefined && !(seen && sameSchema(seen.schema, committed.schema)))
-      return false;
-  }
+  const { key, operation, basis, ownsDefinition } = entry;
+  if (basis !== undefined && !acceptsAlike(entry, basis, committed)) return false;
   if (!(operation instanceof MergeOperation)) return true;
   const { steps } = operation;
   return steps.every((step, i) => {
     if (step instanceof RowBuffer)
-      return (ownsDefinition || staysDeclared(step, committed)) && (i > 0 || createsAlike(step, committed));
+      return (
+        (ownsDefinition || staysDeclared(step, committed)) &&
+        (i > 0 || (createsAlike(step, committed) && takesBatches(step, committed)))
+      );
     if (!("change" in step) || step.change.kind !== "define" || step.change.isImplicit !== true) return true;
     const rows = steps[i + 1];
     if (!(rows instanceof RowBuffer) || rows.rowTypes.length === 0) return true;
-    return committed === undefined ? putsRow(rows) : isMetOrNeeded(step.change, committed, key);
+    if (committed !== undefined) return isMetOrNeeded(step.change, committed, key);
+    // With several row types, the one that declares the table may have put none of the rows.
+    return rows.rowTypes.length === 1 && putsRow(rows);
   });
+}
+
+/** Whether the newest value would have answered each of several writes as the seen one has. */
+function acceptsAlike(
+  { operation }: Entry,
+  { seen, earlier }: WriteBasis<Value>,
+  committed: Value | undefined,
+): boolean {
+  if (earlier === "put") return isDefinedAlike(seen, committed);
+  if (!(earlier instanceof MergeOperation))
+    return (
+      !(operation instanceof MergeOperation && buildsOnRows(operation)) || isShapedAlike(seen, committed)
+    );
+  // The commit does not apply discarded steps, so it would not notice that other rows refuse them.
+  if (buildsOnRows(earlier)) return false;
+  const takesRows =
+    earlier.isDefinitionOnly ||
+    isShapedAlike(seen, committed) ||
+    (committed === undefined && earlier.steps.every(isAddition));
+  return takesRows && definesAlike(earlier, seen, committed);
+}
+
+/** Whether a step has been checked against the table as earlier steps have left its rows. */
+function buildsOnRows({ steps }: MergeOperation): boolean {
+  const first = steps.findIndex((step) => !("change" in step));
+  return first >= 0 && !steps.slice(first + 1).every(isAddition);
+}
+
+/** A change of the definition may be refused for the rows of the table, too. */
+function definesAlike(steps: MergeOperation, seen: Value | undefined, committed: Value | undefined): boolean {
+  try {
+    return isDefinedAlike(steps.definedOver(seen, NEWEST), steps.definedOver(committed, NEWEST));
+  } catch (error) {
+    if (isRefusal(error)) return false;
+    throw error;
+  }
+}
+
+/** Whether both are absent, or have the same columns, key and definition. */
+function isShapedAlike(a: Value | undefined, b: Value | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  const keyOf = (value: Value) => (value instanceof Table ? value.keyColumn : undefined);
+  return keyOf(a) === keyOf(b) && sameSchema(a.schema, b.schema) && isDefinedAlike(a, b);
 }
 
 /** Like `keepsMeaning`, for a transaction that has only changed rows. */
 export function rowsKeepMeaning(buffer: RowBuffer, committed: Value | undefined): boolean {
-  return staysDeclared(buffer, committed) && createsAlike(buffer, committed);
+  return (
+    staysDeclared(buffer, committed) && createsAlike(buffer, committed) && takesBatches(buffer, committed)
+  );
 }
 
 /** A row type with indexes would declare a table that has lost its definition. */
@@ -49,6 +96,14 @@ function createsAlike(buffer: RowBuffer, committed: Value | undefined): boolean 
   if (committed !== undefined || !putsRow(buffer)) return true;
   const created = buffer.newTableSchema ?? writtenColumnsOf(buffer);
   return buffer.rowTypes.every(({ schema }) => sameSchema(schema, created));
+}
+
+/** Unlike a row, a batch may take its key from the table, and must have all columns of an undeclared one. */
+function takesBatches({ hasBatches, schema, keyColumn }: RowBuffer, committed: Value | undefined): boolean {
+  if (!hasBatches) return true;
+  if (committed === undefined || (committed instanceof Table && !isTableBy(committed, keyColumn)))
+    return false;
+  return definitionOf(committed) !== undefined || sameSchema(schema, committed.schema);
 }
 
 /** A deletion declares only a table that exists. */

@@ -162,20 +162,20 @@ function setEntry(
     if (former !== undefined && replacesValue(former)) entry.inheritsFrom = former.inheritsFrom;
     else entry.inheritsFrom = state.host.hasDefinitions ? state.visible(entry.key)?.value : undefined;
   }
-  if (former !== undefined)
-    entry.discarded = former.discarded ?? (isContinued ? undefined : basisOf(state, former));
+  if (former !== undefined && state.active.level === "serializable")
+    entry.basis = basisAfter(state, former, isContinued);
   if (entry.operation.kind !== "rows") state.hasWholeWrites = true;
   state.writes.set(entry, isContinued);
 }
 
-/** What has accepted a write that is now discarded (RW-23). */
-function basisOf(state: TransactionState, former: Entry): Entry["discarded"] {
-  const { kind } = former.operation;
-  if (state.active.level !== "serializable" || stepsOf(former)?.isDefinitionOnly === true) return undefined;
-  // After a deletion, writes do not depend on the committed value.
-  if (kind === "ensure" || kind === "delete" || (kind === "put" && former.inheritsFrom === null))
-    return undefined;
-  return { seen: state.visible(former.key)?.value, usedColumns: kind !== "put" };
+/** RW-23. The writes after a put or a deletion no longer meet the committed value. */
+function basisAfter(state: TransactionState, former: Entry, isContinued: boolean): Entry["basis"] {
+  const { key, basis, operation } = former;
+  if (basis?.earlier !== undefined || operation.kind === "delete" || operation.kind === "ensure")
+    return basis;
+  const seen = state.visible(key)?.value;
+  if (operation.kind === "put") return former.inheritsFrom === null ? basis : { seen, earlier: "put" };
+  return { seen, earlier: isContinued ? undefined : stepsOf(former) };
 }
 
 /**

@@ -30,6 +30,8 @@ interface Entry {
   /** The entry that an append, an upsert or an `ensure` builds on. A read of this one reads that back too. */
   readonly continued?: Entry | undefined;
   isReadBack: boolean;
+  /** Whether a put or a delete has replaced an append or an upsert. */
+  hasDiscarded?: boolean;
 }
 
 export interface Read {
@@ -79,6 +81,8 @@ export class ModelStore {
 /** The model's prediction for a commit: the reasons to reject it, or the writes that it installs. */
 export interface Prediction {
   readonly refusals: ReadonlySet<"KHONSU_WRITE_CONFLICT" | "KHONSU_VERSION_MISMATCH">;
+  /** Whether a write conflict is right too, since the new value might refuse a discarded write (RW-23). */
+  readonly mayConflict: boolean;
   readonly installs: ReadonlyMap<string, Rows>;
   readonly ignored: readonly string[];
 }
@@ -231,6 +235,7 @@ export class ModelTransaction {
     const installs = new Map<string, Rows>();
     const ignored: string[] = [];
     const store = this.#store;
+    let mayConflict = false;
     for (const [key, entry] of this.#entries) {
       const base = store.rowsAt(key, store.last);
       if (!isExpected(entry.expected, base, store.versionAt(key, store.last))) {
@@ -246,9 +251,13 @@ export class ModelTransaction {
         entry.kind === "ensure" || isObserved ? "abort" : resolve(this.setup.policy, entry, base);
       if (outcome === "abort") refusals.add("KHONSU_WRITE_CONFLICT");
       else if (outcome === "drop") ignored.push(key);
-      else installs.set(key, outcome.rows);
+      else {
+        installs.set(key, outcome.rows);
+        mayConflict ||=
+          entry.hasDiscarded === true && this.setup.level === "serializable" && base !== undefined;
+      }
     }
-    return { refusals, installs, ignored };
+    return { refusals, mayConflict, installs, ignored };
   }
 
   /** Applies the commit. */
@@ -280,7 +289,10 @@ export class ModelTransaction {
   }
 
   #set(key: string, entry: Entry): void {
-    if (this.#entries.get(key)?.isReadBack === true) entry.isReadBack = true;
+    const former = this.#entries.get(key);
+    if (former?.isReadBack === true) entry.isReadBack = true;
+    entry.hasDiscarded =
+      former?.hasDiscarded === true || (former?.kind === "merge" && entry.kind !== "merge");
     entry.isUncertain ??= !entry.hasResolver && entry.baseline !== undefined && this.#restored.has(key);
     this.#entries.set(key, entry);
   }

@@ -250,7 +250,8 @@ export class HistoryRunner {
       expect(model.setup.level).toBe("serializable");
       this.#totals.serializationFailures++;
     } else {
-      expect([...prediction.refusals], `${name} was refused`).toContain(code);
+      const allowed = [...prediction.refusals, ...(prediction.mayConflict ? ["KHONSU_WRITE_CONFLICT"] : [])];
+      expect(allowed, `${name} was refused`).toContain(code);
       this.#totals.conflicts++;
     }
     this.#checkContents();

@@ -1,11 +1,11 @@
 /** Adds changes to a table's definition to the write set of an embedded transaction (TB-1). */
 
 import { planOf } from "../../engine/draft.ts";
-import type { Table } from "../../engine/table.ts";
+import { Table } from "../../engine/table.ts";
 import { KhonsuError } from "../../errors.ts";
 import { changesNullability, type TableChange } from "../../table/table-change.ts";
 import { MergeOperation } from "../../transaction/merge-operation.ts";
-import { definingValue, noteRefusal, readTableDefinition } from "../../transaction/reads.ts";
+import { definingValue, noteDependency, noteRefusal, readTableDefinition } from "../../transaction/reads.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
 
@@ -38,6 +38,9 @@ function addChange(state: TransactionState, key: string, change: TableChange): v
   const plan = planOf(before, change, key, snapshot);
   if (plan === undefined) {
     readTableDefinition(state, key);
+    // The transaction's own steps have met the change, which they might not do on another committed value.
+    if (former?.operation.kind === "merge" && !(state.visible(key)?.value instanceof Table))
+      noteDependency(state, key);
     return;
   }
   state.host.hasDefinitions = true;

@@ -176,7 +176,9 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
   }
 
   noteRefusal(error: unknown): unknown {
-    return noteRefusal(this.state, this.table.name, error);
+    // Other rows might have refused the earlier writes first, with another error.
+    const hasCheckedRows = this.version === undefined && this.entry !== undefined;
+    return noteRefusal(this.state, this.table.name, error, hasCheckedRows);
   }
 
   /** False if the transaction has replaced the value, and so reads no committed rows. */
@@ -325,7 +327,9 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
       row.onConflict = policy.onConflict as PendingRow["onConflict"];
       this.write(row, policy);
     }
-    for (const source of rows.length === 0 ? [] : sources) this.buffer!.addSource(source, this.state.writes);
+    if (rows.length === 0) return;
+    for (const source of sources) this.buffer!.addSource(source, this.state.writes);
+    this.buffer!.hasBatches = this.state.active.level === "serializable";
   }
 
   /** The value without the last step, if that is a buffer that can continue. It then becomes `buffer`. */
