@@ -54,6 +54,9 @@ const setBoth = (value: number) => (tx: ClusterTransaction) =>
   [ODD, EVEN].forEach((key) => void set(key, value)(tx));
 const get = async (tx: ClusterTransaction, key: string) => (await tx.table(key, Item).get(1))?.value;
 
+const neighbourOf = ({ placement }: TestCluster, key: string) =>
+  [..."cdefgh"].find((other) => placement.shardOf(other) === placement.shardOf(key))!;
+
 const READS: [string, Body, Body, unknown][] = [
   ["a value", (tx) => tx.write(ODD, batch(1)), (tx) => tx.read(ODD).then(numberIn), 1],
   ["a row", set(ODD, 1), (tx) => get(tx, ODD), 1],
@@ -123,6 +126,17 @@ test("every read of a shard includes its earlier commits", () =>
     expect([await get(tx, ODD), (await tx.table(ODD, Item).get(2))?.value]).toEqual([0, 5]);
   }));
 
+test("a later read of a shard includes an earlier commit that the first read did not need", () =>
+  inScene(async ({ cluster, own, commit }) => {
+    const neighbour = neighbourOf(cluster, ODD);
+    await commit((tx) => tx.write(neighbour, batch(0)));
+    await commit((tx) => tx.write(EVEN, batch(0)));
+    await commit((tx) => tx.write(ODD, batch(1)));
+    await using tx = own.begin(REPEATABLE);
+    for (const key of [EVEN, neighbour]) await tx.read(key);
+    expect(numberIn(await tx.read(ODD))).toBe(1);
+  }));
+
 describe("a commit that its home has acknowledged, while another shard has only prepared it", () => {
   const commitAtHome = ({ cluster }: Scene) =>
     commitOnlyAtHome(cluster, (tx) => [EVEN, ODD].forEach((key) => void tx.write(key, batch(1))));
@@ -130,9 +144,7 @@ describe("a commit that its home has acknowledged, while another shard has only 
   test("shows to a later read of that shard", () =>
     inScene(async (scene) => {
       await commitAtHome(scene);
-      const neighbour = [..."cdefgh"].find(
-        (key) => scene.cluster.placement.shardOf(key) === scene.cluster.placement.shardOf(ODD),
-      )!;
+      const neighbour = neighbourOf(scene.cluster, ODD);
       const read: Body = (tx) => tx.read(neighbour).then(() => tx.read(ODD).then(numberIn));
       expect(await scene.own.transact(read, { ...REPEATABLE, maxRetries: 0 })).toBe(1);
     }));
