@@ -2,7 +2,7 @@
  * Concurrent serializable transactions get the results and the errors of some serial order, also if they
  * change definitions and catch refusals (RW-21). The reference is the same store without concurrency.
  */
-import { howMany } from "@khonsu/properties/how-many";
+import { howMany, isLong } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
@@ -197,6 +197,7 @@ test.each([
 
 const drop: Call = (tx) => tx.delete("t");
 const writeOne: Call = (tx) => tx.write("t", Plain.toBatch([NEW_ROW]));
+const appendOne: Call = (tx) => tx.append("t", Plain.toBatch([NEW_ROW]));
 const upsertByCode: Call = (tx) => tx.upsert("t", Plain.toBatch([NEW_ROW]), { keyColumn: "code" });
 const upsertSameCode: Call = (tx) => tx.table("t", Plain).upsert(SAME_CODE);
 const upsertPriced: Call = (tx) => tx.table("t", Priced).upsert(PRICED_ROW);
@@ -221,6 +222,8 @@ test.each<[string, Call[], Call]>([
     [(tx) => tx.table("t", Indexed).delete(1), upsertSameCode],
     drop,
   ],
+  ["a deletion that declares, and a batch", [(tx) => tx.table("t", Indexed).delete(1), appendOne], drop],
+  ["a batch, and a deletion by key", [appendOne, (tx) => tx.table("t", Plain).delete(0)], drop],
   ["a whole write after a definition that rows refuse", [upsertSameCode, defineIndexed, writeOne], writeOne],
 ])("%s, beside a write that it replaces", async (_, own, other) => {
   for (const start of Object.values(STARTS)) await check(start, own, other, { onConflict: "replace" });
@@ -230,6 +233,16 @@ test("a definition and a whole write replace those of another first writer", asy
   const both: Call = (tx) => [defineIndexed(tx), writeOne(tx)];
   expect(await check(STARTS.absent!, [both], both, { onConflict: "replace" })).toBe(true);
 });
+
+if (isLong)
+  test.each(Object.entries(STARTS))(
+    "each two calls that replace each write of a table that is %s",
+    async (_, start) => {
+      for (const write of WRITES)
+        for (const call of CALLS)
+          for (const other of WRITES) await check(start, [write, call], other, { onConflict: "replace" });
+    },
+  );
 
 test.each(Object.entries(STARTS))("three calls beside a write of a table that is %s", async (_, start) => {
   const random = new Random(1);

@@ -31,8 +31,8 @@ export function keepsMeaning(entry: Entry, committed: Value | undefined): boolea
     const rows = steps[i + 1];
     if (!(rows instanceof RowBuffer) || rows.rowTypes.length === 0) return true;
     if (committed !== undefined) return isMetOrNeeded(step.change, committed, key);
-    // With several row types, the one that declares the table may have put none of the rows.
-    return rows.rowTypes.length === 1 && putsRow(rows);
+    // If the rows have several sources, the row type that declares the table may have put none of them.
+    return rows.rowTypes.length === 1 && !rows.hasBatches && putsRow(rows);
   });
 }
 

@@ -359,6 +359,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
       isTableBy(base, this.keyColumn);
     const buffer = isCandidate ? steps!.asRowsOf(base, this.snapshot) : undefined;
     if (buffer === undefined) return steps;
+    buffer.hasBatches = this.state.active.level === "serializable";
     const expanded = new MergeOperation(entry!.key, buffer);
     // The rows stay the same, so a statement that reads them need not run again.
     const { writes } = this.state;
