@@ -400,6 +400,18 @@ test("UP-8: a shard without keys begins no upload, because its removal may have 
     const session = outsideSession(cluster);
     await cluster.runtime.settle(session.transact((tx) => tx.defineTable(ODD, Note)));
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });
+    // A session may learn of the merge before it sends a piece, so the shard is also asked directly.
+    const first = {
+      kind: "upload",
+      step: "renew",
+      upload: 1,
+      piece: 0,
+      parts: [],
+      expectedBytes: 0,
+    } as const;
+    expect(await cluster.runtime.settle(cluster.node(1).router.ask(1, first))).toMatchObject({
+      kind: "moved",
+    });
     await cluster.runtime.settle(session.upload(ODD, [BATCH], SENT));
     const holders = machines(cluster).filter(({ uploads }) => uploads.byteLength > 0);
     expect(new Set(holders.map(({ shard }) => shard))).toEqual(new Set([0]));
