@@ -295,7 +295,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: "tx-55-in-place-while-captured",
-    trial: IN_PLACE,
+    trial: inShard("values/table-version.slow.test.ts", "a checkpoint has the rows of its moment"),
     description: "A version changes in place while a checkpoint reads it.",
     file: shard("versions.ts"),
     search: " && this.#captures.size === 0",

@@ -14,6 +14,7 @@ import { encodeList } from "../../../../core/test/row-changes.ts";
 import { Random } from "../../../../testkit/src/values/index.ts";
 import { merge, put, range, restored, TableLog, verdictOf } from "../../../test/table-log.ts";
 import { toPieces } from "../../migration/pieces.ts";
+import { decodeCheckpoint, encodeCheckpoint } from "../../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";
@@ -191,6 +192,16 @@ test("TX-55: commits of rows add no version, unless a transaction is prepared on
   log.decide(id);
   expect(versionCount(log.machine)).toBe(5 + 4);
   expect(shown(log.value)).toContain(" 15:1 ");
+});
+
+test("TX-55: a checkpoint has the rows of its moment, although commits follow while it is written", () => {
+  const log = logOf(true);
+  for (const count of range(0, 5)) log.commit(record([count], 7));
+  const [hash, rows] = [stateHash(log.machine), shown(log.value)];
+  const capture = log.machine.capture();
+  for (const count of range(0, 5)) log.commit(record([count], 8));
+  const copy = new ShardStateMachine(0, decodeCheckpoint(encodeCheckpoint(capture, 2 ** 16)));
+  expect([stateHash(copy), shown(copy.versions.newest("table")?.value)]).toEqual([hash, rows]);
 });
 
 test("a reader that keeps a copy gets the changed rows, although it reads before the newest commit", () => {
