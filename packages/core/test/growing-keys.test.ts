@@ -1,15 +1,17 @@
 /** What a key costs that is appended to, or replaced, again and again. */
-import { Dictionary, Int32, tableFromArrays, Utf8 } from "apache-arrow";
+import { Dictionary, Field, Int32, Schema, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RowIndex } from "../src/engine/indexes/row-index.ts";
 import {
   type CommitTimestamp,
   Khonsu,
   MemoryStorage,
+  RowCodec,
   rowType,
   type Transaction,
   vector,
 } from "../src/index.ts";
+import { storedRowsOf } from "../src/row-codec/stored-rows.ts";
 import { rows, valuesIn } from "./batches.ts";
 
 const Event = rowType({ id: new Int32(), size: new Int32() }, { key: "id" });
@@ -104,9 +106,13 @@ const Wide = rowType({ id: new Int32(), values: vector(MIB / 4) }, { key: "id" }
 const wideRows = (value: number) =>
   [0, 1, 2, 3].map((id) => ({ id, values: new Float32Array(MIB / 4).fill(value) }));
 
+const Note = new RowCodec<{ text: string }>(new Schema([new Field("text", new Utf8(), false)]));
+const notes = (rows: number, length: number) => Note.toBatch(Array(rows).fill({ text: "a".repeat(length) }));
+
 /** Each replaces 4 MiB. */
 const REFRESHES: Record<string, (tx: Transaction, value: number) => unknown> = {
   write: (tx) => tx.write("t", tableFromArrays({ value: new Float32Array(MIB) })),
+  "write of plain rows": (tx) => tx.write("t", notes(64, MIB / 16)),
   upsert: (tx, value) => tx.upsert("t", Wide.toBatch(wideRows(value))),
   "upsert of rows": (tx, value) => wideRows(value).map((row) => tx.table("t", Wide).upsert(row)),
   "drop and load": (tx, value) => [
@@ -134,6 +140,13 @@ test.each(Object.keys(REFRESHES))("the default watch history keeps about 64 MiB:
   for (let value = 1; value <= 24; value++) await db.transact((tx) => REFRESHES[name]!(tx, value));
   expect(keptCommits(db)).toBeGreaterThanOrEqual(14);
   expect(keptCommits(db)).toBeLessThanOrEqual(19);
+});
+
+test("the history measures a replaced record without making its columns", async () => {
+  await using db = await Khonsu.open();
+  const records = [notes(1, 10), notes(1, 20)];
+  for (const record of records) await db.transact((tx) => tx.write("t", record));
+  expect(records.map((record) => storedRowsOf(record)?.length)).toEqual([1, 1]);
 });
 
 test("the history of a store with a storage is bounded too, unless a number of commits is given", async () => {

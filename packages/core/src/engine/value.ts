@@ -1,7 +1,7 @@
 /** The value of a key in an embedded store: a batch, a list of chunks, or a table that changes in place. */
 import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/checks/check-rows.ts";
-import { bufferBytes } from "../arrow/logical-size.ts";
+import { heldBytes } from "../row-codec/stored-rows.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
 import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
@@ -107,6 +107,6 @@ export function replacedBytes(value: Value, next: Value | undefined, isDerived: 
   if (value instanceof Table) return estimatedBytes(value.rows);
   if (isDerived && next instanceof ChunkedValue)
     return value instanceof ChunkedValue ? value.unsharedBytes : 0;
-  if (!(value instanceof ChunkedValue)) return bufferBytes(value.data);
-  return value.chunks().reduce((sum, { data }) => sum + bufferBytes(data), 0);
+  if (!(value instanceof ChunkedValue)) return heldBytes(value);
+  return value.chunks().reduce((sum, chunk) => sum + heldBytes(chunk), 0);
 }

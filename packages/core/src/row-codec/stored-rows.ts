@@ -6,6 +6,7 @@
  * access. The rows are then released, so a batch never holds both.
  */
 import { Data, RecordBatch, type Schema, type Struct } from "apache-arrow";
+import { bufferBytes } from "../arrow/logical-size.ts";
 import { CHECKED } from "../arrow/make-batch.ts";
 
 /** The values of a row by column name, as a codec reads them from the columns. */
@@ -15,6 +16,7 @@ export type StoredRow = Readonly<Record<string, unknown>>;
 export type MakeColumns = (rows: readonly StoredRow[]) => Data[];
 
 const NONE: readonly never[] = [];
+const CELL_BYTES = 8;
 
 /** The rows of a batch, with the properties of `Data` for a struct without nulls. */
 class StoredRows {
@@ -86,4 +88,18 @@ export function keptBatch(
 export function storedRowsOf(batch: RecordBatch): readonly StoredRow[] | undefined {
   const data: unknown = batch.data;
   return data instanceof StoredRows ? data.rows : undefined;
+}
+
+/** About the bytes that a batch holds. Plain rows are measured as they are, without making their columns. */
+export function heldBytes(batch: RecordBatch): number {
+  const rows = storedRowsOf(batch);
+  if (rows === undefined) return bufferBytes(batch.data);
+  let bytes = 0;
+  for (const row of rows) {
+    for (const name in row) {
+      const value = row[name];
+      bytes += CELL_BYTES + (typeof value === "string" || value instanceof Uint8Array ? value.length : 0);
+    }
+  }
+  return bytes;
 }
