@@ -6,7 +6,7 @@ packages:
 # One command does all the setup: a script first installs missing dependencies.
 verifyDepsBeforeRun: install
 # Scripts run on the Node of the dependency `node`, whatever the machine has; engines are checked against that.
-nodeVersion: 24.11.0
+nodeVersion: 26.15.1
 allowBuilds:
   node: true
   # The binary is a package; the script would only download it if that package is missing.

@@ -9,21 +9,19 @@ import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-const [major, minor] = process.versions.node.split(".").map(Number);
-const isNew = major > 22 || (major === 22 && minor >= 12);
+const NODE_MIN = 26;
 // An installed package runs its built files. A checkout builds them when its sources have changed.
-// That needs a newer version of Node.
 const isCheckout = existsSync(new URL("../src/main.ts", import.meta.url));
 
-if (isNew && (!isCheckout || process.features.typescript)) {
+if (Number.parseInt(process.versions.node, 10) >= NODE_MIN) {
   keepCompiled();
   if (isCheckout) runCheckout();
   else import("../dist/command/main.js");
 } else {
-  const needed = isCheckout
-    ? "a checkout needs Node 22.18 or newer, which `npx -y pnpm@12 khonsu` brings"
-    : "Node 22.12 or newer is needed";
-  console.error(`khonsu: ${needed}; this is Node ${process.versions.node}`);
+  const remedy = isCheckout ? ", which `npx -y pnpm@12 khonsu` brings" : "";
+  console.error(
+    `khonsu: Node ${NODE_MIN} or newer is needed${remedy}; this is Node ${process.versions.node}`,
+  );
   process.exitCode = 1;
 }
 

@@ -1,11 +1,11 @@
 # A Khonsu node, built from the packed files beside this file. docs/deploying-nodes.md has the commands.
-FROM node:24-slim
+FROM node:26-slim
 
 WORKDIR /opt/khonsu
 COPY packages/*.tgz /tmp/packages/
 # A node needs neither the test kit nor React. SQL needs DuckDB, which npm leaves out unless it is named.
 RUN rm -f /tmp/packages/khonsu-testkit-*.tgz /tmp/packages/khonsu-react-*.tgz \
-  && npm install --omit=dev --no-audit --no-fund /tmp/packages/*.tgz @duckdb/node-bindings@2.0.0-r.1 \
+  && npm install --omit=dev --no-audit --no-fund /tmp/packages/*.tgz @duckdb/node-bindings@2.0.1-r.2 \
   && ln -s /opt/khonsu/node_modules/.bin/khonsu /usr/local/bin/khonsu \
   && install -d -o node -g node -m 0700 /var/lib/khonsu \
   && rm -rf /tmp/packages /root/.npm

@@ -16,7 +16,6 @@ if ((first === "--version" || first === "-V") && rest.length === 0) {
   const { VERSION } = await import("./node/version.ts");
   process.stdout.write(`${VERSION}\n`);
 } else {
-  (await import("./base64.ts")).provideBase64();
   const { runProgram } = await import("./program.ts");
   await runProgram();
 }

@@ -6,7 +6,7 @@ import { Khonsu } from "@khonsu/core";
 import { encodeBatches } from "@khonsu/core/values";
 import { batchOf, batchOfRows } from "@khonsu/files/values";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { columnsOf, schemas } from "../../../packages/files/test/random-rows.ts";
 import { clientOf } from "../src/client/embedded-store.ts";

@@ -1,7 +1,6 @@
 /** A node with a small heap encodes large responses without exhausting it. */
 import { tableFromArrays, tableFromIPC } from "apache-arrow";
 import { expect, test } from "vitest";
-import { toBase64 } from "../src/base64.ts";
 import { serveWithHeap } from "./small-heap.ts";
 
 test("a node with a heap of 96 MiB returns a value of 4 MiB as JSON", async () => {
@@ -16,15 +15,3 @@ test("a node with a heap of 96 MiB returns a value of 4 MiB as JSON", async () =
   const { rows } = (await response.json()) as { rows: string };
   expect(tableFromIPC(Buffer.from(rows, "base64")).numRows).toBe(2 ** 19);
 });
-
-test.each([0, 1, 2, 3, 4])(
-  "toBase64 encodes %i bytes in both alphabets, with and without padding",
-  (length) => {
-    const bytes = new Uint8Array(8).fill(0xfb).subarray(1, 1 + length);
-    const padded = btoa(String.fromCharCode(...bytes));
-    expect(toBase64.call(bytes)).toBe(padded);
-    expect(toBase64.call(bytes, { omitPadding: true })).toBe(padded.replaceAll("=", ""));
-    const forUrls = padded.replaceAll("+", "-").replaceAll("/", "_");
-    expect(toBase64.call(bytes, { alphabet: "base64url" })).toBe(forUrls);
-  },
-);

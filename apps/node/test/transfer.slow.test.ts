@@ -19,7 +19,7 @@ import { encodeBatches } from "@khonsu/core/values";
 import { readWhole } from "@khonsu/files";
 import { batchOfRows, type PlainRow, parseSchema, rowsOf } from "@khonsu/files/values";
 import { type RecordBatch, RecordBatchFileWriter, Schema } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { clientOf } from "../src/client/embedded-store.ts";
 import type { ClientTransactOptions, StoreClient } from "../src/client/store-client.ts";

@@ -2,7 +2,7 @@
 import { appendFile, mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { decisionLogSuite } from "@khonsu/2pc/testing";
+import { decisionLogSuite, type SuiteRecord } from "@khonsu/2pc/testing";
 import { expect, test } from "vitest";
 import { FileDecisionLog } from "../src/file-decision-log.ts";
 
@@ -11,10 +11,14 @@ decisionLogSuite({
   factory: async () => {
     const directory = await mkdtemp(join(tmpdir(), "decision-log-"));
     const path = join(directory, "log");
+    let log: FileDecisionLog<SuiteRecord> | undefined;
     return {
-      open: () => FileDecisionLog.open(path),
+      open: async () => {
+        log = await FileDecisionLog.open(path);
+        return log;
+      },
       // Every append waits for fsync, so a crash leaves the file as it is.
-      crash: async () => {},
+      crash: async () => log?.close(),
       tear: async (bytes) => truncate(path, (await stat(path)).size - bytes),
       dispose: () => rm(directory, { recursive: true }),
     };

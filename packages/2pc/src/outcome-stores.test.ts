@@ -1,7 +1,7 @@
 /** Compares the data structures of an outcome table with plain maps keyed by formatted ids. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByStartTime } from "./by-start-time.ts";
 import { SettledCommits } from "./settled-commits.ts";

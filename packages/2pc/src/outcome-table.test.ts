@@ -1,7 +1,7 @@
 /** Tests how a participant votes, records outcomes and expires them, one log record at a time. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { InvariantViolation } from "./errors.ts";
 import type { TransactionRecord } from "./message.ts";

@@ -1,5 +1,5 @@
 /** Tests the ordering and the text form of transaction ids. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareTransactionIds, formatTransactionId, parseTransactionId } from "./transaction-id.ts";
 

@@ -5,7 +5,7 @@
  * or at none (TP-1), and the clients must have received the true outcomes (TP-8, TP-12).
  */
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type FaultRates, Town } from "./town.ts";
 

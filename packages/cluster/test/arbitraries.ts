@@ -1,7 +1,7 @@
 /** Random commands of a shard's log, for property tests. */
 import type { AbortReason, Outcome, TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Command, Commitment, Refusal, ShardTransaction, Write } from "../src/internal.ts";
 import type { KeyLayout } from "../src/placement/key-layout.ts";
 import type { MigrationCommand, ReceivedVersion } from "../src/shard/command.ts";

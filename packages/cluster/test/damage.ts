@@ -4,7 +4,7 @@
  */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { ShardValue } from "../src/internal.ts";
 

@@ -1,5 +1,5 @@
 /** Random members, commands and states of the directory, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { applyCommand } from "../src/directory/apply.ts";
 import type { Admission, DirectoryCommand } from "../src/directory/command.ts";
 import { bootstrapState } from "../src/directory/membership/bootstrap.ts";

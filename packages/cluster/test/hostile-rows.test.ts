@@ -5,7 +5,7 @@
 import { encodeBatches, xxHash32 } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { type Table, tableFromArrays } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RowError } from "../src/shard/row-error.ts";
 import { ShardValue } from "../src/shard/values/shard-value.ts";

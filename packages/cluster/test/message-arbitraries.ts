@@ -1,5 +1,5 @@
 /** Random requests and responses of shards and coordinators, for property tests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CommitResult, ShardRequest, ShardResponse } from "../src/index.ts";
 import {
   type CommitRequest,

@@ -131,7 +131,7 @@ export class World {
     if (spans.length === 0) return;
     this.migrations = [...this.migrations, { number: this.migrations.length + 1, source, target, spans }];
     const layout: KeyLayout = { ...BOOTSTRAPPED, migrations: this.migrations };
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       // No copier runs for a while, so that deletions are purged in the middle of a migration.
       const { epoch, state } = this.node.replicaOf(source)!.log.machine.migration;
       const isServing = epoch < this.migrations.length && state.closing === undefined;

@@ -2,7 +2,7 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { type DataType, Field, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   buildSliced,

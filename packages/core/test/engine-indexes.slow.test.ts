@@ -1,7 +1,7 @@
 /** The structures behind a table's indexes, against a sorted array or a map. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import type { KeyValue } from "../src/arrow/key-value.ts";

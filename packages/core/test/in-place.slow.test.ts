@@ -5,7 +5,7 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { Bool, Float64, Int32, Int64, type RecordBatch, Utf8 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { Khonsu, optional, type RowsCommitRecord, rowType } from "../src/index.ts";

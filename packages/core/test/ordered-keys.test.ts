@@ -1,7 +1,7 @@
 /** Tests the ordered index of keys against a sorted array, while keys are added and removed during scans. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Khonsu } from "../src/index.ts";
 import { OrderedKeys } from "../src/isolation/ordered-keys.ts";

@@ -4,7 +4,7 @@
  */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import * as current from "../src/index.ts";
 import { reasonOf } from "./previous-engine/intended.ts";

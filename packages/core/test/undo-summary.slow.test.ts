@@ -250,7 +250,7 @@ async function runSchedule(seed: number, options: TransactionOptions): Promise<C
   const read = () => random.pick(["get", "get", "holder", "holder", "count"]);
   const write = () => random.pick(["put", "delete"]);
   const slow = [begin()];
-  for (let begun = 1; slow.length > 0; ) {
+  for (let begun = 1; slow.length > 0;) {
     if (begun < 3 && random.chance(4) && begun++) slow.push(begin());
     if (random.chance(3)) random.pick(slow).take(read());
     const client = random.chance(5) ? slow.splice(random.below(slow.length), 1)[0]! : begin();

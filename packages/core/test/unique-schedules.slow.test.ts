@@ -6,7 +6,7 @@
  */
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../../testkit/src/values/index.ts";
 import { isKhonsuError, Khonsu, rowType, type Transaction } from "../src/index.ts";

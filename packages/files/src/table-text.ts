@@ -79,7 +79,7 @@ function fit(
   // Each cell has a space on both sides and a line to its left. The table has one more line on the right.
   const room = (shown: readonly Column[]) => width - 3 * shown.length - 1;
   let shown = columns;
-  for (let count = columns.length; count > 2 && leastWidth(shown) > room(shown); ) {
+  for (let count = columns.length; count > 2 && leastWidth(shown) > room(shown);) {
     count--;
     const left = Math.ceil(count / 2);
     const gap = { name: ELLIPSIS, type: "", isNumeric: false, cells: columns[0]!.cells.map(() => ELLIPSIS) };

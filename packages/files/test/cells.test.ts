@@ -4,7 +4,7 @@
  */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { typesOf } from "../src/csv/cell-types.ts";
 import { quickTypes } from "../src/csv/column-types.ts";

@@ -177,13 +177,13 @@ describe("Zstandard", () => {
     zstdCompressSync("2\n".repeat(200_000)),
   ]);
 
-  test("gives the rows of all frames, also without Node's decompressor", async () => {
+  test("gives the rows of all frames", async () => {
     expect((await readWhole(file("a.csv.zst", frames))).numRows).toBe(200_001);
     async function* source(): AsyncGenerator<Uint8Array> {
       yield frames;
     }
     let length = 0;
-    for await (const bytes of zstdBytes(source(), null)) length += bytes.length;
+    for await (const bytes of zstdBytes(source())) length += bytes.length;
     expect(length).toBe(400_004);
   });
 

@@ -16,7 +16,7 @@ import {
   Uint8,
   Utf8View,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { ELEMENT, encodeFooter, FILE, REPEATED, readFooter, topColumns } from "../src/parquet/footer.ts";
 import { withLibrary } from "../src/parquet/library.ts";

@@ -1,7 +1,7 @@
 /** Generates random schemas with every type that can be named, and rows for them. */
 import type { DataType, Field, Schema } from "apache-arrow";
 import { TimeUnit, DataType as Types } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { dateText, durationText, timestampText, timeText } from "../src/values/civil-time.ts";
 import type { Plain } from "../src/values/plain.ts";
 import { parseSchema } from "../src/values/type-text.ts";

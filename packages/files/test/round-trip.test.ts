@@ -5,7 +5,7 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, RecordBatchStreamWriter, type Schema, tableFromIPC } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readCsv } from "../src/csv/csv-read.ts";
 import { csvHeader, csvRows } from "../src/csv/csv-write.ts";

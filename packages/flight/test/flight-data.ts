@@ -22,7 +22,7 @@ export function toFlightData(table: Table, flightDescriptor: FlightDescriptor): 
   const bytes = tableToIPC(new Table(table.schema, batches), "stream");
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const messages: FlightData[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const length = view.getUint32(at + 4, true);
     if (length === 0) return messages;
     const dataHeader = bytes.subarray(at + 8, at + 8 + length);

@@ -1,5 +1,5 @@
 /** Compares the ring with a simple one that scans a list (`test/linear-ring.ts`), and tests its options. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes, token } from "../test/arbitraries.ts";
 import { LinearRing } from "../test/linear-ring.ts";

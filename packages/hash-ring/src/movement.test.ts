@@ -2,7 +2,7 @@
  * Tests that the planned steps lead from one placement to another, and that no shard has too few replicas
  * meanwhile (HR-8).
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes } from "../test/arbitraries.ts";
 import { HashRing } from "./hash-ring.ts";

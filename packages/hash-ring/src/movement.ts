@@ -11,8 +11,7 @@ import type { ShardId } from "./shard.ts";
 
 /** One membership change of a Paxos group. */
 export type MovementStep =
-  | { readonly kind: "add"; readonly node: NodeId }
-  | { readonly kind: "remove"; readonly node: NodeId };
+  { readonly kind: "add"; readonly node: NodeId } | { readonly kind: "remove"; readonly node: NodeId };
 
 /** All changes of one shard. */
 export interface ShardMovement {

@@ -1,7 +1,7 @@
 /** Tests that placements are balanced, and that few replicas move when nodes change (HR-3, HR-6). */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes } from "../test/arbitraries.ts";
 import { replicasMoved } from "../test/loads.ts";

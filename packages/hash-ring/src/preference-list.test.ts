@@ -2,7 +2,7 @@
  * Compares preference lists with those of a linear scan, and tests that their nodes are in different zones
  * (HR-3).
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes, token } from "../test/arbitraries.ts";
 import { LinearRing } from "../test/linear-ring.ts";

@@ -1,5 +1,5 @@
 /** Tests that the quotas of nodes follow their weights and add up (HR-5). */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes } from "../test/arbitraries.ts";
 import { quotas, shareOut } from "./quota.ts";

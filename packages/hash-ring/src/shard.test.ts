@@ -1,5 +1,5 @@
 /** Tests how keys are mapped to shards, with and without a delimiter (HR-4). */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { HashSeed, hashBytes } from "./hash.ts";
 import { ShardMap, tokenOfShard } from "./shard.ts";

@@ -2,7 +2,7 @@
  * Tests that the token ranges cover the ring, and which of them change their owner when a node joins or
  * leaves (HR-2).
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nodes, token } from "../test/arbitraries.ts";
 import { HashRing } from "./hash-ring.ts";

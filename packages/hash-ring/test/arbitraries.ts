@@ -1,7 +1,7 @@
 /**
  * Random rings for property tests. They have few nodes and zones, so that the tests reach all corner cases.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { RingNode } from "../src/ring-node.ts";
 
 export const token = fc.integer({ min: 0, max: 2 ** 32 - 1 });

@@ -47,7 +47,7 @@ class SlowLinks {
 
   #carry(queue: { readonly envelope: Envelope; left: number }[]): Envelope[] {
     const arrived: Envelope[] = [];
-    for (let room = this.#bytesPerTick; queue.length > 0; ) {
+    for (let room = this.#bytesPerTick; queue.length > 0;) {
       const taken = Math.min(room, queue[0]!.left);
       room -= taken;
       queue[0]!.left -= taken;

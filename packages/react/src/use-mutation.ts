@@ -30,8 +30,7 @@ export interface UseMutationOptions<Args extends unknown[]> {
 }
 
 export type MutationOutcome<Result> =
-  | { readonly data: Result; readonly error: undefined }
-  | { readonly data: undefined; readonly error: Error };
+  { readonly data: Result; readonly error: undefined } | { readonly data: undefined; readonly error: Error };
 
 export interface MutationState<Args extends unknown[], Result> {
   /** Never rejects, so an event handler need not await it. Its identity changes only with the mutation's. */

@@ -3,12 +3,13 @@ import { execFile } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import { promisify } from "node:util";
 import v8 from "node:v8";
+import duckdb from "@duckdb/node-bindings";
 import { Khonsu } from "@khonsu/core";
 import { afterEach, expect, test, vi } from "vitest";
 import { errorOf } from "../src/engine/engine.ts";
 import { engineBytes, residentBytesMax } from "../src/engine/memory-budget.ts";
 import { faultOf } from "../src/engine/process/fault.ts";
-import { checkVersion } from "../src/engine/process/instance.ts";
+import { checkBindings } from "../src/engine/process/instance.ts";
 import { SqlDatabase } from "../src/index.ts";
 
 const MIB = 2 ** 20;
@@ -18,15 +19,14 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("the engine refuses DuckDB before version 2, and names the remedy", async () => {
-  for (const version of ["v2.0.0", "v10.1.0-dev5"]) checkVersion(version);
-  for (const version of ["v1.5.6", "v0.10.3", "unknown"]) {
-    const check = async () => checkVersion(version);
-    expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
-      code: "KHONSU_SQL_ENGINE_ABSENT",
-      message: expect.stringMatching(`version 2 of DuckDB, and ${version} is installed: npm install`),
-    });
-  }
+test("the engine refuses an older package of DuckDB, and names the remedy", async () => {
+  checkBindings(duckdb);
+  const { vector_get_string_data: _, ...older } = duckdb;
+  const check = async () => checkBindings(older);
+  expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
+    code: "KHONSU_SQL_ENGINE_ABSENT",
+    message: expect.stringContaining("2.0.1-r.2 or newer of DuckDB's package: npm install"),
+  });
 });
 
 test("the engine and the store together stay within the limit, and a full store leaves enough to start", () => {

@@ -17,7 +17,7 @@ import {
   Vector,
   vectorFromArray,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { columnsOf, schemas } from "../../files/test/random-rows.ts";
 import { fixture, rows } from "./fixture.ts";

@@ -101,7 +101,7 @@ const decodedSchemas = new WeakMap<Uint8Array, Schema>();
 export function decodeStreams(content: Uint8Array, count: number): RecordBatch[] {
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const batches: RecordBatch[] = [];
-  for (let at = 0; at < content.byteLength; ) {
+  for (let at = 0; at < content.byteLength;) {
     const length = Number(view.getBigUint64(at, true));
     const stream = content.subarray(at + 8, at + 8 + length);
     if (stream.byteLength !== length) throw new RangeError(`a stream of ${length} bytes is cut short`);

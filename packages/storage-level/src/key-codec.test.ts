@@ -2,7 +2,7 @@
  * Tests that the keys of records can be decoded, and that LevelDB's order keeps the segments of a key
  * together.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseNumberedKey, schemaIdOf, schemaKey, segmentKey } from "./key-codec.ts";
 

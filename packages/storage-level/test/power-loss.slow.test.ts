@@ -12,7 +12,7 @@ import { Prng } from "@khonsu/testkit/simulator";
 import { assertContents, loadAll, randomGroups } from "@khonsu/testkit/storage-suite";
 import { Random } from "@khonsu/testkit/values";
 import { Int32 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
 import type { JournalLimits } from "../src/journal/journal.ts";

@@ -28,12 +28,7 @@ export interface JoinOptions extends Omit<OpenOptions, "storage" | "onLoadProgre
 }
 
 type Inherited =
-  | "isolation"
-  | "onConflict"
-  | "keyColumn"
-  | "maxRetries"
-  | "watchHistoryCommits"
-  | "detectLeaks";
+  "isolation" | "onConflict" | "keyColumn" | "maxRetries" | "watchHistoryCommits" | "detectLeaks";
 
 /** Plain data for `workerData`, `postMessage` or a task of a thread pool. Its fields are private. */
 export interface SharedHandle {

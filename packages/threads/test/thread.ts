@@ -17,7 +17,7 @@ let program: string | undefined;
 
 function bundle(): string {
   const entryPoints = [`${import.meta.dirname}/worker.ts`];
-  const options = { bundle: true, write: false, format: "cjs", platform: "node", target: "node24" } as const;
+  const options = { bundle: true, write: false, format: "cjs", platform: "node", target: "node26" } as const;
   return buildSync({ ...options, entryPoints }).outputFiles[0]!.text;
 }
 

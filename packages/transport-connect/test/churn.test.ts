@@ -3,7 +3,7 @@
  * request must complete once. At the end, every pair of nodes must have exactly one link.
  */
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytes, introduce, startNode, stopAll, type TestNode, text, until, up } from "./helpers/nodes.ts";
 
@@ -75,28 +75,26 @@ const OUTCOMES = new Set(["answered", "KHONSU_PEER_UNREACHABLE", "KHONSU_TRANSPO
 
 test("all pairs end up linked after any sequence of events", async () => {
   await fc.assert(
-    fc
-      .asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
-        const churn = new Churn();
-        for (const each of steps) await churn.take(each);
-        for (const id of NODES) if (!churn.nodes.has(id)) await churn.start(id);
-        const nodes = [...churn.nodes.values()];
-        introduce(...nodes);
-        await up(...nodes);
-        const links = (of: TestNode) => of.network.status().map(({ link, node }) => [node, link?.dialledBy]);
-        await until(() =>
-          nodes.every((a) =>
-            links(a).every(([other, dialledBy]) => {
-              const b = churn.nodes.get(other!)!;
-              return links(b).some(([back, same]) => back === a.node && same === dialledBy);
-            }),
-          ),
-        );
-        for (const outcome of await Promise.all(churn.asked)) expect(OUTCOMES).toContain(outcome);
-        for (const a of NODES) for (const b of NODES) churn.call(a, b);
-        expect(new Set(await Promise.all(churn.asked.slice(-16)))).toEqual(new Set(["answered"]));
-      })
-      .afterEach(stopAll),
-    { numRuns: howMany(4, 12) },
+    fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 60 }), async (steps) => {
+      const churn = new Churn();
+      for (const each of steps) await churn.take(each);
+      for (const id of NODES) if (!churn.nodes.has(id)) await churn.start(id);
+      const nodes = [...churn.nodes.values()];
+      introduce(...nodes);
+      await up(...nodes);
+      const links = (of: TestNode) => of.network.status().map(({ link, node }) => [node, link?.dialledBy]);
+      await until(() =>
+        nodes.every((a) =>
+          links(a).every(([other, dialledBy]) => {
+            const b = churn.nodes.get(other!)!;
+            return links(b).some(([back, same]) => back === a.node && same === dialledBy);
+          }),
+        ),
+      );
+      for (const outcome of await Promise.all(churn.asked)) expect(OUTCOMES).toContain(outcome);
+      for (const a of NODES) for (const b of NODES) churn.call(a, b);
+      expect(new Set(await Promise.all(churn.asked.slice(-16)))).toEqual(new Set(["answered"]));
+    }),
+    { numRuns: howMany(4, 12), plugins: [fc.afterEach(stopAll)] },
   );
 });

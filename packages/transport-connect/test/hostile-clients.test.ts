@@ -10,7 +10,7 @@ import { encodeCoordinatorRequest, KeyMap } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   ClientService,

@@ -7,7 +7,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { type LinkResponseSchema, PeerService, WelcomeSchema } from "../src/gen/khonsu/peer/v1/peer_pb.ts";
 import { startServer } from "../src/internal.ts";
@@ -324,7 +324,7 @@ async function recording(
   const server = createServer((from) => {
     const to = connect(target.server.port, "127.0.0.1");
     sockets.push(from, to);
-    from.on("data", (chunk) => chunks.push(chunk));
+    from.on("data", (chunk: Buffer) => chunks.push(chunk));
     from.pipe(to).pipe(from);
     for (const socket of [from, to]) socket.on("error", () => {});
   });

@@ -59,7 +59,7 @@ export function replyToParent<ParentRequest extends Message, ChildResponse exten
       .catch((error: unknown): Failed => ({ kind: "failed", message: textOf(error) }))
       .then((reply) => {
         process.send!(reply);
-        if (request.kind === "close") process.disconnect();
+        if (request.kind === "close") process.disconnect!();
       });
   });
   // The child ends with its parent.

@@ -1,5 +1,5 @@
 /**
- * Stops nodes while their links are being made and used. Node 22.12 corrupts its heap if an HTTP/2 session is
+ * Stops nodes while their links are being made and used. Node may corrupt its heap if an HTTP/2 session is
  * closed at the wrong moment, which the tests of the sources cannot show on a newer Node.
  */
 import assert from "node:assert/strict";

@@ -36,7 +36,7 @@ export async function somePackages(folder: string, packed: Packed): Promise<void
   await seconds("the installation for systemd ran SQL", async () => {
     const [prefix, link] = [join(folder, "opt"), join(folder, "khonsu")];
     const files = [...packed].filter(([name]) => !/testkit|react/.test(name)).map(([, file]) => file);
-    const engine = "@duckdb/node-bindings@2.0.0-r.1";
+    const engine = "@duckdb/node-bindings@2.0.1-r.2";
     mkdirSync(prefix);
     await run(workspace, "npm", "install", "--prefix", prefix, "--omit=dev", ...files, engine);
     symlinkSync(join(prefix, "node_modules/.bin/khonsu"), link);

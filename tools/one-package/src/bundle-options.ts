@@ -42,7 +42,7 @@ export function bundleOptions(urlOf: (source: string) => string) {
     splitting: true,
     format: "esm",
     platform: "node",
-    target: "node22.12",
+    target: "node26",
     external: EXTERNAL,
     plugins: [urls, http],
     metafile: true,

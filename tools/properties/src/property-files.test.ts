@@ -24,7 +24,7 @@ test("imports are followed, through helpers, around cycles and into other packag
       '{"name":"@khonsu/a","exports":{".":"./src/index.ts","./suite":"./src/suite.ts"}}',
     "packages/a/src/index.ts": "export const a = 1;",
     "packages/a/src/suite.ts": 'export * from "./cases.ts";',
-    "packages/a/src/cases.ts": 'import fc from "fast-check";\nimport "./suite.ts";',
+    "packages/a/src/cases.ts": 'import * as fc from "fast-check";\nimport "./suite.ts";',
     "packages/a/src/cases.test.ts": 'import {\n  one,\n} from "./cases.ts";',
     "packages/a/src/plain.test.ts": 'import { a } from "./index.ts";',
     "packages/a/test/late.test.ts": 'const { one } = await import("../src/cases.ts");',

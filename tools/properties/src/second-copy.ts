@@ -28,7 +28,7 @@ export function secondCopy<Modules extends object>(
       bundle: true,
       format: "esm",
       platform: "node",
-      target: "node22.12",
+      target: "node26",
       external: ["classic-level", "parquet-wasm"],
       banner: { js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);" },
     });

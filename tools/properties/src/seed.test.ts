@@ -1,5 +1,5 @@
 /** `KHONSU_SEED` is parsed strictly, and derived seeds are valid and distinct. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { derivedSeed, FIXED_SEED, seedFrom } from "./seed.ts";
 

@@ -5,7 +5,7 @@
  * a test without a property is not repeated. A test that fails prints how to rerun it.
  */
 import { flushCompileCache, setSourceMapsSupport } from "node:module";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, chai } from "vitest";
 import "./plain-equality.ts";
 import "./resolve-once.ts";

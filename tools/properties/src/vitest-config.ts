@@ -11,7 +11,7 @@ const HANGING_MS = 300_000;
  * A worker keeps the modules of all its test files, so a full collection is slow and frees little. These
  * flags make collections rare. Node refuses flags that it does not know, so only the measured V8 gets them.
  */
-const V8_FLAGS = process.versions.v8.startsWith("13.6.")
+const V8_FLAGS = process.versions.v8.startsWith("14.6.")
   ? [
       "--min-semi-space-size=64",
       "--max-semi-space-size=64",

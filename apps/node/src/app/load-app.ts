@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { readFile, realpath } from "node:fs/promises";
-import nodeModule from "node:module";
+import { registerHooks } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { getCallSites } from "node:util";
 import type { App } from "@khonsu/app";
@@ -21,7 +21,7 @@ export interface LoadedApp {
 export interface LoadOptions {
   /**
    * Receives the path of the module and of each that it imports by a relative path, even if loading then
-   * fails. Before Node 22.15 these imports are neither seen nor reloaded.
+   * fails.
    */
   readonly onFile: (path: string) => void;
   /** Aborted when the version ends. That ends the load too, and aborts the app's own signal (AP-32). */
@@ -40,10 +40,8 @@ export async function loadApp(path: string, { ended, onFile }: LoadOptions): Pro
     const what = why.startsWith(`${path}:`) ? why : `${path}: ${why}`;
     return new NodeError("KHONSU_APP_FAILED", `Cannot load the app ${what}`, cause);
   };
-  if (/\.[cm]?ts$/.test(path) && !process.features.typescript) {
-    const remedy = "set NODE_OPTIONS=--experimental-strip-types, or use Node 22.18 or newer";
-    throw failed(`Node ${process.versions.node} does not run TypeScript here: ${remedy}`);
-  }
+  if (/\.[cm]?ts$/.test(path) && !process.features.typescript)
+    throw failed("Node does not run TypeScript here: start it without --no-strip-types");
   const files = new Set<string>();
   const loaded = await importAnew(path, files, { ended, onFile }).catch(async (cause) => {
     ended.throwIfAborted();
@@ -68,7 +66,7 @@ async function importAnew(path: string, files: Set<string>, { ended, onFile }: L
   const entry = own(pathToFileURL(await realpath(path)).href);
   ended.throwIfAborted();
   observeApps(query, ended);
-  const hooks = nodeModule.registerHooks?.({
+  const hooks = registerHooks({
     resolve(specifier, context, next) {
       const resolved = next(specifier, context);
       if (resolved.url.startsWith("file:")) files.add(fileURLToPath(resolved.url));
@@ -80,7 +78,7 @@ async function importAnew(path: string, files: Set<string>, { ended, onFile }: L
   const module = await new Promise<{ default?: unknown }>((resolve, reject) => {
     ended.addEventListener("abort", () => reject(ended.reason));
     import(entry).then(resolve, reject);
-  }).finally(() => hooks?.deregister());
+  }).finally(() => hooks.deregister());
   const hash = createHash("sha256");
   for (const file of [...ownFiles].sort()) hash.update(await readFile(file));
   return { exported: module.default, version: hash.digest("hex").slice(0, 12) };

@@ -26,9 +26,7 @@ export interface SqlFailure {
 
 /** A query has at least one frame with rows. A failure ends the results. */
 export type SqlFrame =
-  | { readonly rows: RecordBatch }
-  | { readonly changed: number }
-  | { readonly failure: SqlFailure };
+  { readonly rows: RecordBatch } | { readonly changed: number } | { readonly failure: SqlFailure };
 
 /** Rows are an Arrow stream, which never begins with this byte. */
 const JSON_START = "{".charCodeAt(0);

@@ -1,7 +1,7 @@
 /**
  * Sets when V8 collects garbage and optimizes code, in a process that runs only a node or a command.
  *
- * The values of a node are array buffers. By default V8 13 (Node 24) marks the whole heap whenever these have
+ * The values of a node are array buffers. By default V8 14 (Node 26) marks the whole heap whenever these have
  * grown by 64 MiB, in long steps on the main thread. A write then costs more as the number of keys grows, and
  * above about 400 MB of heap the pause makes a leader lose its leadership. With the flags here, buffers count
  * as a part of the heap, which is marked in the background once it has grown by a share of its size.
@@ -12,7 +12,7 @@ import { memoryLimit } from "./memory-limit.ts";
 import type { MemoryUse } from "./resource-guard.ts";
 
 /** Flags are not a stable interface, so they are set only where their effect was measured. */
-const V8_VERSION = "13.6.";
+const V8_VERSION = "14.6.";
 const LOOK_MS = 1000;
 const PERCENT = { least: 5, most: 200 };
 const GROWTH_BYTES_MIN = 96 * 2 ** 20;

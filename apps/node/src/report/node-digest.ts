@@ -6,14 +6,7 @@ import type { HostedShardStatus, NodeStatus } from "../node/node-status.ts";
 import type { PartitionReport, TableReport } from "./cluster-report.ts";
 
 type Reported =
-  | "node"
-  | "version"
-  | "startedAt"
-  | "ready"
-  | "problems"
-  | "transactions"
-  | "storage"
-  | "memory";
+  "node" | "version" | "startedAt" | "ready" | "problems" | "transactions" | "storage" | "memory";
 
 export type PartitionDigest = PartitionReport & Pick<TableReport, "indexes" | "primaryKey">;
 

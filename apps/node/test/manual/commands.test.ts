@@ -21,7 +21,7 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
     "npx esbuild server.ts --bundle --platform=node --format=esm --external:classic-level --outfile=server.mjs",
     "npm install @duckdb/node-bindings",
     "rm -f packages-out/khonsu-testkit-*.tgz packages-out/khonsu-react-*.tgz",
-    "npm install --prefix /opt/khonsu --omit=dev ./packages-out/*.tgz @duckdb/node-bindings@2.0.0-r.1",
+    "npm install --prefix /opt/khonsu --omit=dev ./packages-out/*.tgz @duckdb/node-bindings@2.0.1-r.2",
     "ln -s /opt/khonsu/node_modules/.bin/khonsu /usr/local/bin/khonsu",
   ],
   "it needs PostgreSQL, and migrations.slow.test.ts loads a dump in its style": [

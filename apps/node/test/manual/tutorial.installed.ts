@@ -61,9 +61,6 @@ async function install(terminal: Terminal): Promise<void> {
   for (const name of ["package.json", "package-lock.json", "node_modules"])
     cpSync(join(installedProject(), name), terminal.path(name), { recursive: true, verbatimSymlinks: true });
   await terminal.run(others.join("\n"));
-  const forOlderNode = nextCommand();
-  if ((await terminal.run("node --print process.features.typescript")) === "false\n")
-    await terminal.run(forOlderNode);
 }
 
 async function reload(node: StartedNode, save: () => unknown): Promise<void> {

@@ -23,8 +23,7 @@ export function uniqueWith({ keyKind, isPartitioned }: Pick<ProgramOptions, "key
 
 /** The partitions of the declared table, by the first column of its key. */
 export type Layout =
-  | { readonly kind: "none" }
-  | { readonly kind: "partitioned" | "copied"; readonly partitions: number };
+  { readonly kind: "none" } | { readonly kind: "partitioned" | "copied"; readonly partitions: number };
 
 /** The column `k` of a row. In a composite key, several rows share a value. */
 export function textOf(kind: KeyKind, id: number): string {

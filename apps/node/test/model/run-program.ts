@@ -414,7 +414,7 @@ class Run {
     const mayLag = () =>
       this.#values.columns.isPartitioned === true &&
       !isDeepStrictEqual(this.#watched.rowsOf("t/declared"), this.#model.rows("t/declared"));
-    for (let isMarked = false; !isMarked || mayLag(); ) {
+    for (let isMarked = false; !isMarked || mayLag();) {
       const { value } = await this.#subject.settle(this.#watch!.next());
       for (const change of (value as Commit).changes) {
         if (change.key === MARKER) isMarked = true;

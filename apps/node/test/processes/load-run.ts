@@ -184,7 +184,7 @@ async function untilRead(
   history: Operation[],
   read: () => Promise<Pick<Operation, "outcome" | "ops">>,
 ): Promise<void> {
-  for (let isRead = false; !isRead; ) {
+  for (let isRead = false; !isRead;) {
     const invoke = now();
     const done = await read();
     history.push({ process, invoke, complete: now(), ...done });

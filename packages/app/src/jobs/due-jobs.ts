@@ -22,7 +22,7 @@ export async function readDueJobs(
   const table = jobTable(tx, route);
   const byFunction = new Map<string, { jobs: DueJob[]; hasMore: boolean }>();
   let nextAt = Number.POSITIVE_INFINITY;
-  for (let from = FIRST_FUNCTION; ; ) {
+  for (let from = FIRST_FUNCTION; ;) {
     const [first] = (await table.by("byDue").page({ from: [from], limit: 1, columns: DUE_COLUMNS })).rows;
     if (first === undefined) return { byFunction, nextAt };
     const name = first.function;

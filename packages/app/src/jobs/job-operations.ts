@@ -32,7 +32,7 @@ export class JobOperations {
 
   /** The callback of one operation may start another. */
   async #finish(queues: ReadonlyMap<string, OperationQueue>): Promise<void> {
-    for (let seen = 0; seen < this.#count; ) {
+    for (let seen = 0; seen < this.#count;) {
       seen = this.#count;
       await Promise.all(Array.from(queues.values(), (queue) => queue.finish()));
     }

@@ -26,7 +26,7 @@ export async function summarizeJobs(
   const table = jobTable(tx, route);
   const index = table.by("byDue");
   const summaries: JobSummary[] = [];
-  for (let from = FIRST_FUNCTION; ; ) {
+  for (let from = FIRST_FUNCTION; ;) {
     const columns = ["function", "state", "dueAt", "error"] as const;
     const [first] = (await index.page({ from: [from], limit: 1, columns })).rows;
     if (first === undefined) return summaries;

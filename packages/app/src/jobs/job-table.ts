@@ -109,7 +109,7 @@ export async function routesWithJobs(store: JobStore, timeout?: number): Promise
 export async function* pagesOfJobs(store: JobStore, route: string, name?: string): AsyncGenerator<Job[]> {
   // The separators in slots sort before "A", and so do the digits that may continue a name.
   const to = name === undefined ? undefined : [`${name}A`];
-  for (let from: string | undefined = name ?? ""; from !== undefined; ) {
+  for (let from: string | undefined = name ?? ""; from !== undefined;) {
     const range: PageOptions = { from: [from], ...(to && { to }), limit: PAGE_ROWS };
     const { rows } = await store.transact((tx) => jobTable(tx, route).page(range), READING);
     yield rows.filter((row) => (name === undefined ? row.function !== "" : row.function === name));

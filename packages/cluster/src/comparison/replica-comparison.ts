@@ -113,7 +113,7 @@ export class ReplicaComparison {
     const state = this.#shards.get(replica) ?? { slices: 0, differing: new Set() };
     this.#shards.set(replica, state);
     const equalSoFar = new Set(this.#followersOf(replica));
-    for (let low: string | undefined = ""; low !== undefined; ) {
+    for (let low: string | undefined = ""; low !== undefined;) {
       const followers = this.#followersOf(replica);
       if (followers.length === 0) return state.differing.clear();
       // The keys of a migration are compared between its two shards (SH-12), and would only be skipped here.

@@ -1,6 +1,6 @@
 /** Applies random commands to the directory, and checks its invariants after each one (PL-3, PL-5, PL-7). */
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   admissionOf,

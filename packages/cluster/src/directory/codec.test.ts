@@ -1,6 +1,6 @@
 /** Tests the encoding of membership requests and responses, including corrupt bytes. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped, history, intention } from "../../test/directory-arbitraries.ts";
 import { jsonOf, rewritten } from "../../test/protobuf.ts";

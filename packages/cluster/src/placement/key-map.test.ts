@@ -5,7 +5,7 @@
 import { contains, prefixRange } from "@khonsu/core/isolation";
 import { ShardMap } from "@khonsu/hash-ring";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { KeyMap } from "./key-map.ts";
 

@@ -1,5 +1,5 @@
 /** Tests which shard owns a key after key migrations, against a list of every boundary. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { KeyMigration, Span } from "./key-layout.ts";
 import { KeyMap } from "./key-map.ts";

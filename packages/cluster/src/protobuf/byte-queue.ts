@@ -32,7 +32,7 @@ export class ByteQueue {
   #joined(first: Uint8Array, length: number): Uint8Array {
     const bytes = new Uint8Array(length);
     bytes.set(first);
-    for (let at = first.length; at < length; ) {
+    for (let at = first.length; at < length;) {
       const part = this.#some(length - at);
       bytes.set(part, at);
       at += part.length;

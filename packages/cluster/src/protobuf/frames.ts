@@ -24,7 +24,7 @@ export function* toFrames(pieces: Iterable<Uint8Array>, bytesMax: number): Gener
   let used = HEADER_BYTES;
   let index = 0;
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const part = piece.subarray(at, at + bytesMax - used);
       frame.set(part, used);
       used += part.length;

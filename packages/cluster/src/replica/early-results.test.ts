@@ -76,7 +76,7 @@ class Shard {
   }
 
   async afterPauses(count: number): Promise<void> {
-    for (const end = this.pauses + count; this.pauses < end && this.leader.isPreparing; )
+    for (const end = this.pauses + count; this.pauses < end && this.leader.isPreparing;)
       await new Promise(setImmediate);
   }
 

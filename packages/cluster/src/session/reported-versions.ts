@@ -148,7 +148,7 @@ async function untilResponse<T>(
   shard: number,
   call: (isRepeated: boolean) => Promise<T>,
 ): Promise<T> {
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     try {
       return await call(failures > 0);
     } catch (error) {

@@ -12,9 +12,7 @@ import type { Basis } from "./read-log.ts";
 import type { SentRows } from "./uploads/row-sender.ts";
 
 export type MergeStep =
-  | AddedRows
-  | ClientRows
-  | { readonly change: TableChange; readonly keyColumn?: undefined };
+  AddedRows | ClientRows | { readonly change: TableChange; readonly keyColumn?: undefined };
 
 export type Intent =
   | {

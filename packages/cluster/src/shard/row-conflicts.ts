@@ -82,7 +82,7 @@ function changedBetween(
   if (isLogged !== undefined) return isLogged;
   const since = older?.timestamp ?? BEFORE_ANY;
   const tests: ((row: KeyValue) => boolean)[] = [];
-  for (let at: typeof older = newer; at !== undefined && at.timestamp > since; ) {
+  for (let at: typeof older = newer; at !== undefined && at.timestamp > since;) {
     const value = at.value!;
     at = earlierOf(at, since);
     tests.push(value.writesSince(at?.value) ?? ((row) => value.changedKeys()!.has(row)));
@@ -121,7 +121,7 @@ export function unchangedSince(
     if (isWritten !== undefined && !rows.some(isWritten)) return since;
   }
   let at = version;
-  for (let left = LOOKED_AT_MAX - 1; left > 0 && isByRow(at); ) {
+  for (let left = LOOKED_AT_MAX - 1; left > 0 && isByRow(at);) {
     const count = Math.min(left, earlierCommitsOf(at)) || 1;
     const earlier = previousOf(at, count);
     if (earlier === undefined || !isSameKeyName(earlier.value?.keyColumn, keyColumn)) break;
@@ -153,7 +153,7 @@ function writtenSince(
   const tests: ((row: KeyValue) => boolean)[] = [];
   const isByKey = (at: Version<ShardValue>) =>
     at.timestamp > since && isSameKeyName(at.value?.keyColumn, keyColumn) && isByRow(at);
-  for (let at = newest; at !== undefined && at.timestamp > since; ) {
+  for (let at = newest; at !== undefined && at.timestamp > since;) {
     const last: Version<ShardValue> = at;
     while (at !== undefined && isByKey(at)) at = earlierOf(at, since);
     if (at !== last) {

@@ -5,7 +5,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeBatches, toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Field, Int32, Schema } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";

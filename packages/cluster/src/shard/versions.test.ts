@@ -1,6 +1,6 @@
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ShardValue } from "./values/shard-value.ts";
 import { Versions } from "./versions.ts";

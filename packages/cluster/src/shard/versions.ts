@@ -394,7 +394,7 @@ export class Versions {
    */
   packedSince(key: string, timestamp: CommitTimestamp): readonly Revision[] {
     let packed: readonly Revision[] = NO_ITEMS;
-    for (let version = this.newest(key); version !== undefined && version.timestamp > timestamp; ) {
+    for (let version = this.newest(key); version !== undefined && version.timestamp > timestamp;) {
       const { older, value } = version;
       const [own, before] = [value?.table?.revision, older?.value?.table?.revision];
       const isContinued = own !== undefined && own.table === before?.table;

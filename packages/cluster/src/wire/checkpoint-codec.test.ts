@@ -1,6 +1,6 @@
 /** Tests that a shard restored from a checkpoint has the same state, and that corruption is detected. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ShardDriver } from "../../test/shard-driver.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";

@@ -4,7 +4,7 @@
  */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { command } from "../../test/arbitraries.ts";
 import type { Command } from "../shard/command.ts";

@@ -1,7 +1,7 @@
 /** Tests the encoding of requests to a coordinator and of its results, including corrupt bytes. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assertNothingElse, damage, damaged } from "../../test/damage.ts";
 import { commitResult, coordinatorRequest } from "../../test/message-arbitraries.ts";

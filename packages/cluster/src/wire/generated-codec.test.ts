@@ -1,7 +1,7 @@
 /** Tests that the generated codecs write protobuf's canonical bytes, and read more strictly than protobuf. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { command } from "../../test/arbitraries.ts";
 import {

@@ -1,7 +1,7 @@
 /** Tests the encoding of requests to a shard and of its responses, including corrupt bytes. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assertNothingElse, damage, damaged, plain } from "../../test/damage.ts";
 import { shardRequest, shardResponse } from "../../test/message-arbitraries.ts";

@@ -11,13 +11,7 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
  * value.
  */
 export type WriteKind =
-  | "put"
-  | "delete"
-  | "merge"
-  | "ensure"
-  | "put or replace"
-  | "put or ignore"
-  | "put or append";
+  "put" | "delete" | "merge" | "ensure" | "put or replace" | "put or ignore" | "put or append";
 
 export interface ObservedRead {
   readonly key: string;

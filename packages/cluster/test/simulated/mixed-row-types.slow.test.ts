@@ -3,7 +3,7 @@ import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { Khonsu, optional, rowType } from "@khonsu/core";
 import { ClientRows } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { LATEST_VERSION, TABLES_VERSION } from "../../src/shard/feature-versions.ts";

@@ -10,7 +10,7 @@ const valueIn = (found: RecordBatch | undefined): unknown => found?.getChild("va
 /** Takes events until they contain `count` keys. */
 async function take(events: AsyncIterator<ClusterCommitEvent>, count: number): Promise<ClusterCommitEvent[]> {
   const taken: ClusterCommitEvent[] = [];
-  for (let reported = 0; reported < count; ) {
+  for (let reported = 0; reported < count;) {
     const { value, done } = await events.next();
     if (done === true) break;
     taken.push(value);

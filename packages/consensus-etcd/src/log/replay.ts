@@ -103,7 +103,7 @@ export class LogReplay {
     const { appender, applier, fence } = this.#options;
     let isWhole = true;
     for (const entry of entries) isWhole &&= yield* this.#learningOne(entry);
-    for (let isNext = true; isNext && fence.reason === undefined; ) {
+    for (let isNext = true; isNext && fence.reason === undefined;) {
       // This entry was stored before this replica had seen the preceding entries.
       const stored = appender().storedAt(applier.position.number + 1);
       isNext = stored !== undefined && (yield* this.#learningOne(stored));
@@ -133,7 +133,7 @@ export class LogReplay {
   async #readOn(run: symbol): Promise<void> {
     // The last entry of the log, once a read has seen it. Entries that are appended later are not waited for.
     let end = Number.POSITIVE_INFINITY;
-    for (let isDone = false; !isDone && this.#options.fence.reason === undefined; ) {
+    for (let isDone = false; !isDone && this.#options.fence.reason === undefined;) {
       const { position, read } = await this.#readNext();
       const [last, next] = read;
       const [found] = last.kvs;

@@ -37,7 +37,7 @@ export function run<T>(flow: Flow<T>): MaybePromise<T> {
 }
 
 async function resume<T>(flow: Flow<T>, first: Promise<unknown>): Promise<T> {
-  for (let pending = first; ; ) {
+  for (let pending = first; ;) {
     const step = await pending.then(
       (value) => flow.next(value),
       (error: unknown) => flow.throw(error),

@@ -34,7 +34,7 @@ export function rangesOfSize(batch: RecordBatch, bytesMax: number): SizedRange[]
   // Measuring a dictionary marks its values as counted, so its rows cannot be tried in blocks.
   const block = counted.length === 0 ? BLOCK_ROWS : 1;
   let [start, bytes, step] = [0, 0, block];
-  for (let row = 0; row < batch.numRows; ) {
+  for (let row = 0; row < batch.numRows;) {
     const end = Math.min(batch.numRows, row + step);
     const added = bytesOf(row, end);
     if (bytes + added <= bytesMax || (row === start && step === 1)) {

@@ -68,7 +68,7 @@ export function flattenRanges(parts: readonly SourceRows[], selected: readonly R
     // The selected rows mostly ascend, so each search continues where the last one ended.
     const cursor = cursors[source]!;
     if (start < cursor.firstRow) cursor.index = cursor.firstRow = 0;
-    for (let row = start; row < start + count; ) {
+    for (let row = start; row < start + count;) {
       const range = parts[source]!.ranges[cursor.index]!;
       const end = Math.min(start + count, cursor.firstRow + range.length);
       if (end > row) {

@@ -1,5 +1,5 @@
 import { Int32, makeData, RecordBatch } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { TableChunk } from "../table/row-table.ts";
 import { ChunkJoiner, restoreRows } from "./restore-table.ts";

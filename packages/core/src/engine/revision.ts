@@ -207,7 +207,7 @@ export class Revision {
     this.#undo = earlier.#undo;
     this.#next = earlier.#next;
     let [last, state] = [earlier, earlier];
-    for (let old: Revision | undefined = this; old !== undefined; ) {
+    for (let old: Revision | undefined = this; old !== undefined;) {
       const { numRows, nextRowId, ordered } = state;
       const next = new Revision(chain, last.#stamp + 1, {
         numRows: numRows + growth,

@@ -1,5 +1,5 @@
 /** Tests that a map split into several parts behaves like a single map. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LargeMap } from "./large-map.ts";
 

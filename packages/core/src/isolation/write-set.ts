@@ -55,8 +55,7 @@ export type WriteOperation<V> =
 
 /** The version that the key must have at the commit (compare-and-set). */
 export type Expectation =
-  | { readonly kind: "version"; readonly timestamp: CommitTimestamp }
-  | { readonly kind: "absent" };
+  { readonly kind: "version"; readonly timestamp: CommitTimestamp } | { readonly kind: "absent" };
 
 /** What has accepted the writes of a key (RW-23). */
 export interface WriteBasis<V> {

@@ -113,7 +113,7 @@ function writeDigits(number: number, from: number, to: number): void {
 /** The parts of a joined key, as text. */
 export function splitKey(key: string): string[] {
   const parts: string[] = [];
-  for (let at = 0; at < key.length; ) {
+  for (let at = 0; at < key.length;) {
     const start = key.indexOf(":", at) + 1;
     at = start + Number(key.slice(at, start - 1));
     parts.push(key.slice(start, at));

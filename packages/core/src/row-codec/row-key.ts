@@ -168,7 +168,7 @@ function hashOfPartText(text: string, from: number, to: number): number {
 function hashOfJoined(text: string): number {
   const end = text.length;
   let hash = NO_PARTS;
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     let length = 0;
     for (; at < end && charCodeAt.call(text, at) !== COLON; at++)
       length = 10 * length + (charCodeAt.call(text, at) & 15);

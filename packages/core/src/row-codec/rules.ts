@@ -6,12 +6,7 @@
  * date or a timestamp in milliseconds.
  */
 export type RuleValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly RuleValue[]
-  | { readonly [field: string]: RuleValue };
+  null | boolean | number | string | readonly RuleValue[] | { readonly [field: string]: RuleValue };
 
 /** A constant as a program may write it. */
 export type Constant = boolean | number | bigint | string | Date;

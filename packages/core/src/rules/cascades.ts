@@ -39,7 +39,7 @@ export function* cascade(
   /** The values that each reference has followed. It follows none twice, so cycles end. */
   const followed = new Map<BoundReference, Set<unknown>>();
   let written = 0;
-  for (let level = levelOf(table, moves); level.length > 0; ) {
+  for (let level = levelOf(table, moves); level.length > 0;) {
     const next: typeof level = [];
     for (const { table: parent, moves: ofParent } of level) {
       for (const { child, bound } of yield* referencesTo(store, parent)) {

@@ -129,7 +129,7 @@ function* largestByPages(
   const index = part?.index ?? 0;
   if (part?.depth === 0) return yield* largestAfter(store, table, filler, index, []);
   let largest: number | undefined;
-  for (let high: Bound = LAST; ; ) {
+  for (let high: Bound = LAST; ;) {
     const rows = yield* lastRows(store, table, index, { low: FIRST, high, limit: PAGE_ROWS });
     for (const row of rows) {
       const cell = row[filler.position];

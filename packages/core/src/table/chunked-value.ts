@@ -172,7 +172,7 @@ export class ChunkedValue {
     let done = 0;
     const filled = chunks.filter(({ numRows }) => numRows > 0);
     for (const [source, { numRows }] of filled.entries()) {
-      for (let start = 0; start < numRows; ) {
+      for (let start = 0; start < numRows;) {
         const length = Math.min(numRows - start, rows - (done % rows));
         pushRange(ranges, source, start, length);
         [start, done] = [start + length, done + length];

@@ -3,7 +3,7 @@
 import { howMany } from "@khonsu/properties/how-many";
 import type { DataType, RecordBatch } from "apache-arrow";
 import * as arrow from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildData,

@@ -10,7 +10,7 @@ import {
   Utf8,
   vectorFromArray,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildData,

@@ -5,7 +5,7 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildData,

@@ -2,7 +2,7 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { Data, Null, RecordBatchStreamWriter, tableFromArrays, tableFromIPC } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildData,

@@ -24,7 +24,7 @@ import {
   Utf8,
   Vector,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   buildData,

@@ -13,7 +13,7 @@ import {
   Uint32,
   Utf8,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildSliced,

@@ -15,7 +15,7 @@ import {
   Utf8,
   Utf8View,
 } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   buildSliced,

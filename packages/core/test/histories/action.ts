@@ -1,5 +1,5 @@
 /** The actions of the clients in a random history, and the generators that choose them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { IsolationLevel } from "../../src/index.ts";
 
 export const KEYS = ["a/1", "a/2", "a/3", "b/1", "b/2", "c/1"] as const;

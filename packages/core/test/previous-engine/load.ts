@@ -26,7 +26,7 @@ export async function loadPreviousEngine(): Promise<Engine | undefined> {
     execFileSync("tar", ["-x"], { cwd: directory, input: archive.stdout });
     const outfile = join(directory, "bundle.mjs");
     const entryPoints = [join(directory, "packages/core/src/index.ts")];
-    buildSync({ entryPoints, outfile, bundle: true, format: "esm", packages: "external", target: "node22" });
+    buildSync({ entryPoints, outfile, bundle: true, format: "esm", packages: "external", target: "node26" });
     renameSync(outfile, bundle);
     rmSync(directory, { recursive: true });
   }

@@ -8,7 +8,7 @@ export function* randomSchedule(
   stepsMax: number,
 ): Generator<[event: "begin" | "step" | "commit", transaction: number]> {
   const open: { number: number; stepsLeft: number }[] = [];
-  for (let begun = 0; begun < transactions || open.length > 0; ) {
+  for (let begun = 0; begun < transactions || open.length > 0;) {
     if (begun < transactions && (open.length === 0 || random.chance())) {
       open.push({ number: begun, stepsLeft: 1 + random.below(stepsMax) });
       yield ["begin", begun++];

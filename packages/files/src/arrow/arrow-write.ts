@@ -2,6 +2,7 @@
  * Writes RecordBatches as Arrow IPC, as a file with a footer or as a stream. The buffers can be compressed.
  */
 import { setImmediate } from "node:timers/promises";
+import { zstdCompressSync } from "node:zlib";
 import { batchForIpc } from "@khonsu/core";
 import {
   CompressionType,
@@ -13,7 +14,6 @@ import {
   DataType as Types,
 } from "@khonsu/core/apache-arrow";
 import { concatWidening, retypeBatch } from "@khonsu/core/values";
-import { compressZstd } from "../source/zstd.ts";
 import { compressLz4 } from "./lz4-frame.ts";
 
 export type ArrowKind = "file" | "stream";
@@ -61,7 +61,7 @@ export function arrowWriter(kind: ArrowKind, compression?: ArrowCompression): Re
         : CompressionType.ZSTD;
   const options = { compressionType };
   const writer = kind === "file" ? new RecordBatchFileWriter(options) : new RecordBatchStreamWriter(options);
-  const compress = compression === "lz4" ? compressLz4 : compressZstd;
+  const compress = compression === "lz4" ? compressLz4 : zstdCompressSync;
   const assemble = (writer as unknown as Assembler)._assembleRecordBatch.bind(writer);
   return Object.assign(writer, {
     // apache-arrow writes the length after compression before each buffer. The format requires the length

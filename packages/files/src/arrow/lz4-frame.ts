@@ -61,7 +61,7 @@ function decompressBlock(block: Uint8Array, output: Uint8Array, from: number): n
   let to = from;
   const lengthAt = (first: number) => {
     let length = first;
-    for (let more = first === 15 ? 255 : 0; more === 255; ) {
+    for (let more = first === 15 ? 255 : 0; more === 255;) {
       more = block[at++] ?? Number.NaN;
       length += more;
     }
@@ -136,7 +136,7 @@ function compressBlock(block: Uint8Array, output: Uint8Array): number | undefine
     return true;
   };
   const last = block.length - MATCH_END;
-  for (let at = 0, missed = 0; at <= last; ) {
+  for (let at = 0, missed = 0; at <= last;) {
     const word = view.getUint32(at, true);
     const hash = Math.imul(word, 2_654_435_761) >>> (32 - HASH_BITS);
     const before = seen[hash]! - 1;

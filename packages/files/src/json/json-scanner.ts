@@ -123,7 +123,7 @@ export class JsonScanner implements Scanner {
       this.#at++;
       return base + width;
     }
-    for (let guess = 0; ; ) {
+    for (let guess = 0; ;) {
       if (this.#next() !== QUOTE) throw this.#unexpected("a name in quotation marks");
       const column = this.#name(guess);
       guess = column + 1;

@@ -102,7 +102,7 @@ async function* rowGroups(batches: AsyncIterable<RecordBatch>): AsyncGenerator<R
     if (isFirst && batch.numRows === 0) gathered.push(batch);
     isFirst = false;
     const rowBytes = batch.numRows === 0 ? 0 : batch.data.byteLength / batch.numRows;
-    for (let at = 0; at < batch.numRows; ) {
+    for (let at = 0; at < batch.numRows;) {
       const room = Math.min(GROUP_ROWS - rows, Math.max(1024, Math.ceil((GROUP_BYTES - bytes) / rowBytes)));
       const slice = batch.slice(at, Math.min(batch.numRows, at + room));
       gathered.push(slice);

@@ -1,23 +1,20 @@
 /** Compresses and decompresses whole files. */
 
 import { pipeline } from "node:stream";
-import { createGunzip, createGzip } from "node:zlib";
+import { createGunzip, createGzip, createZstdCompress } from "node:zlib";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "../file-error.ts";
 import type { Wrapping } from "./formats.ts";
-import { zstdBytes, zstdWriter } from "./zstd.ts";
+import { zstdBytes } from "./zstd.ts";
 
 const CHUNK_BYTES = 2 ** 17;
 
-/**
- * @throws FileError `KHONSU_FILE_FAILED` if this version of Node does not support the compression; the errors
- *   of `pieces`
- */
+/** @throws the errors of `pieces` */
 export function wrapped(
   pieces: AsyncIterable<string | Uint8Array>,
   wrapping: Wrapping,
 ): AsyncIterable<Uint8Array> {
-  return through(pieces, wrapping === "gzip" ? createGzip({ chunkSize: CHUNK_BYTES }) : zstdWriter());
+  return through(pieces, wrapping === "gzip" ? createGzip({ chunkSize: CHUNK_BYTES }) : createZstdCompress());
 }
 
 /** @throws FileError `KHONSU_FILE_INVALID` for damaged or incomplete data; the errors of `source` */

@@ -1,44 +1,18 @@
-/**
- * Zstandard compression. Node supports it from version 22.15 on. Otherwise fzstd is used, which can only
- * decompress.
- */
+/** Zstandard compression, by the functions of Node. */
 import { pipeline } from "node:stream";
-import zlib from "node:zlib";
-import { Decompress, decompress } from "fzstd";
-import { FileError } from "../file-error.ts";
+import { createZstdDecompress, zstdDecompressSync } from "node:zlib";
 import { ByteReader } from "./byte-reader.ts";
 
 const MAGIC = 0xfd2f_b528;
 /** The last four bits may have any value. */
 const SKIPPABLE = 0x184d_2a50;
 
-/** These functions do not exist in every supported version of Node. */
-const native: Partial<Pick<typeof zlib, "zstdDecompressSync" | "zstdCompressSync">> &
-  Partial<Pick<typeof zlib, "createZstdCompress" | "createZstdDecompress">> = zlib;
-
 /**
  * Decompresses data whose original length is known.
  * @returns the `length` original bytes
  */
-export function decompressZstd(
-  bytes: Uint8Array,
-  length: number,
-  own = native.zstdDecompressSync,
-): Uint8Array {
-  return own === undefined
-    ? decompress(bytes, new Uint8Array(length))
-    : own(bytes, { maxOutputLength: Math.max(1, length) });
-}
-
-/** @throws FileError `KHONSU_FILE_FAILED` if this version of Node does not support it */
-export function compressZstd(bytes: Uint8Array): Uint8Array {
-  if (native.zstdCompressSync === undefined) throw missing();
-  return native.zstdCompressSync(bytes);
-}
-
-export function zstdWriter(): NodeJS.ReadWriteStream {
-  if (native.createZstdCompress === undefined) throw missing();
-  return native.createZstdCompress();
+export function decompressZstd(bytes: Uint8Array, length: number): Uint8Array {
+  return zstdDecompressSync(bytes, { maxOutputLength: Math.max(1, length) });
 }
 
 /** Whether the bytes begin with a frame of data, or with one that readers skip, as `pzstd` writes it. */
@@ -53,15 +27,13 @@ export function isZstd(start: Uint8Array): boolean {
  */
 export async function* zstdBytes(
   source: AsyncIterable<Uint8Array>,
-  own = native.createZstdDecompress ?? null,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const reader = new ByteReader(source);
   try {
     for (let magic = await reader.take(4); magic.length > 0; magic = await reader.take(4)) {
       if (!isZstd(magic)) throw new Error("a frame is followed by other data");
       if (integerOf(magic) !== MAGIC) await exactly(reader, integerOf(await exactly(reader, 4)));
-      else if (own === null) yield* decompressed(frameOf(magic, reader));
-      else yield* pipeline(frameOf(magic, reader), own({ chunkSize: 2 ** 17 }), () => {});
+      else yield* pipeline(frameOf(magic, reader), createZstdDecompress({ chunkSize: 2 ** 17 }), () => {});
     }
   } finally {
     await reader.close();
@@ -76,7 +48,7 @@ async function* frameOf(magic: Uint8Array, reader: ByteReader): AsyncGenerator<U
   const sizeBytes = [hasWindow ? 0 : 1, 2, 4, 8][flags >> 6]!;
   const rest = await exactly(reader, Number(hasWindow) + [0, 1, 2, 4][flags & 3]! + sizeBytes);
   yield Buffer.concat([magic, descriptor, rest]);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const head = await exactly(reader, 3);
     const word = integerOf(head);
     isLast = (word & 1) === 1;
@@ -94,23 +66,4 @@ async function exactly(reader: ByteReader, length: number): Promise<Uint8Array> 
 
 function integerOf(bytes: Uint8Array): number {
   return bytes.reduceRight((value, byte) => value * 256 + byte, 0);
-}
-
-async function* decompressed(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let made: Uint8Array[] = [];
-  const stream = new Decompress((bytes) => made.push(bytes));
-  for await (const bytes of source) {
-    stream.push(bytes);
-    yield* made;
-    made = [];
-  }
-  stream.push(new Uint8Array(0), true);
-  yield* made;
-}
-
-function missing(): FileError {
-  return new FileError(
-    "KHONSU_FILE_FAILED",
-    "Cannot write Zstandard with this version of Node: use 22.15 or later, or another compression",
-  );
 }

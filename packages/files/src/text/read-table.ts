@@ -66,7 +66,7 @@ export class TextFile implements AsyncDisposable {
   async examine(options: TextOptions, findLayout: FindLayout): Promise<Layout> {
     let encoding = options.encoding === undefined ? undefined : checkEncoding(options.encoding);
     let first: RowFault | undefined;
-    for (let find: FindLayout | undefined = findLayout; find !== undefined; ) {
+    for (let find: FindLayout | undefined = findLayout; find !== undefined;) {
       let layout: Layout | undefined;
       try {
         const bytes = toUtf8(this.#open(), encoding);
@@ -221,7 +221,7 @@ async function* convert(
   for await (const cells of scanBlocks(source, scanner, layout)) {
     layout.check(cells);
     const isDense = layout.isRectangular && scanner.line - cells.line === cells.rows;
-    for (let from = 0; from < cells.rows; ) {
+    for (let from = 0; from < cells.rows;) {
       if (size === 0) throw new RowFault(cells.lineOf(from), "the file grew while it was read");
       const to = Math.min(cells.rows, from + size - gathered);
       for (const column of columns) column.add(cells, from, to);

@@ -5,13 +5,7 @@
  */
 
 export type Plain =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly Plain[]
-  | { readonly [name: string]: Plain };
+  null | boolean | number | bigint | string | readonly Plain[] | { readonly [name: string]: Plain };
 
 /** `rawJSON` belongs to the same proposal as `source` below. TypeScript does not know either of them. */
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };

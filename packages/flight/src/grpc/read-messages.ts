@@ -24,7 +24,7 @@ export async function* readMessages(
   /** How many bytes of the prefix, or of the message, have arrived. */
   let held = 0;
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const target = message ?? prefix;
       const part = chunk.subarray(at, at + target.length - held);
       target.set(part, held);

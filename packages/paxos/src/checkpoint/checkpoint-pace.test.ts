@@ -1,5 +1,5 @@
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ZERO_BALLOT } from "../ballot.ts";
 import { Log } from "../log/log.ts";

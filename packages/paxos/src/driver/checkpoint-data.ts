@@ -90,7 +90,7 @@ async function* readState(
 ): AsyncGenerator<Uint8Array, void> {
   let running = 0;
   const ahead = new Map<number, Promise<Uint8Array | undefined>>();
-  for (let offset = 0; offset < size; ) {
+  for (let offset = 0; offset < size;) {
     // A storage may return fewer bytes than it was asked for.
     if (!ahead.has(offset)) ahead.clear();
     for (let at = offset; at < size && ahead.size <= READS_AHEAD; at += READ_BYTES) {

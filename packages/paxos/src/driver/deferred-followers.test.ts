@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sizeOf } from "../log/entry.ts";
 import { sealCommand } from "../log/seal.ts";

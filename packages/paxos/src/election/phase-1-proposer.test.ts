@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Ballot, ZERO_BALLOT } from "../ballot.ts";
 import { sealCommand } from "../log/seal.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { chainAfter, crc32c, entryChecksum } from "./checksum.ts";
 import { slot } from "./slot.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type ReplicaId, replicaId } from "../replica-id.ts";
 import type { Configuration } from "./configuration.ts";

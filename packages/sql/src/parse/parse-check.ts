@@ -139,7 +139,7 @@ class CheckParser extends TokenReader {
   /** Removes outer parentheses and casts. */
   #uncast(all: readonly Token[]): { readonly tokens: readonly Token[]; readonly casts: readonly string[] } {
     const casts: string[] = [];
-    for (let tokens = all; ; ) {
+    for (let tokens = all; ;) {
       const top = outermost(tokens);
       const colon = top.findLast((token, i) => isSymbol(token, ":") && isSymbol(top[i - 1], ":"));
       const at = colon === undefined ? -1 : tokens.indexOf(colon);

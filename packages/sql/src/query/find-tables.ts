@@ -50,7 +50,7 @@ export function missingName(
   const { parts: atPosition } = nameAt(tokens, at);
   if (isMeant(atPosition)) return atPosition;
   // The position is missing, or too low because the engine has counted a Unicode space as one byte.
-  for (let index = Math.max(at, 0); index < tokens.length; ) {
+  for (let index = Math.max(at, 0); index < tokens.length;) {
     const { next, parts } = nameAt(tokens, index);
     if (isMeant(parts)) return parts;
     index = Math.max(next, index + 1);

@@ -83,7 +83,7 @@ class QueryStart {
       snapshot.tx.onCommit((timestamp) => {
         this.readAt = timestamp;
       });
-    for (let opened = yield* planned(snapshot); ; ) {
+    for (let opened = yield* planned(snapshot); ;) {
       const { plan, tables } = opened;
       if (plan.kind !== "query") return plan;
       checkLocking(snapshot, plan);

@@ -137,7 +137,7 @@ function typeEnd(tokens: readonly Token[], pairs: ReadonlyMap<number, number>, n
 
 /** The first token of the operand of `::`, which binds more tightly than any operator. */
 function operandStart(tokens: readonly Token[], pairs: ReadonlyMap<number, number>, last: number): number {
-  for (let end = last; ; ) {
+  for (let end = last; ;) {
     const at = Math.min(end, pairs.get(end) ?? end);
     const [token, before] = [tokens[at], tokens[at - 1]];
     const isApplied =

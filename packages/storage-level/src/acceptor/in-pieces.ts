@@ -9,7 +9,7 @@ export async function* inPieces(
   const piece = new Uint8Array(size);
   let used = 0;
   for await (const part of parts) {
-    for (let at = 0; at < part.byteLength; ) {
+    for (let at = 0; at < part.byteLength;) {
       if (used === 0 && part.byteLength - at >= size) {
         yield part.subarray(at, at + size);
         at += size;

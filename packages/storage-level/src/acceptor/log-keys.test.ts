@@ -1,5 +1,5 @@
 /** Tests that the keys of an acceptor log keep the records of each group together and in order. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { integerIn, integersIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.ts";
 

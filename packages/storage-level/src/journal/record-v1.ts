@@ -52,7 +52,7 @@ export const RECORD_V1: RecordFormat = {
   decode(file, at) {
     const operations: BatchOperation[] = [];
     const end = at + HEADER_BYTES + file.readUInt32LE(at + 4);
-    for (let from = at + HEADER_BYTES; from < end; ) {
+    for (let from = at + HEADER_BYTES; from < end;) {
       const keyAt = from + OPERATION_HEADER_BYTES;
       const valueAt = keyAt + file.readUInt32LE(from);
       const length = file.readUInt32LE(from + 4);

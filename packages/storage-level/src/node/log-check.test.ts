@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { howMany } from "@khonsu/properties/how-many";
 import { ClassicLevel as Level } from "classic-level";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { damageInLog } from "./log-check.ts";
 

@@ -1,5 +1,5 @@
 /** Tests the limits of the merge policy: how many segments a key has, and how often a row is rewritten. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MERGE_FANOUT, mergeDue, SEALED_BYTES, type Sized, tierOf } from "./merge-policy.ts";
 

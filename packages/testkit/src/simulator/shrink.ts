@@ -17,7 +17,7 @@ export async function shrinkList<T>(
   while (smallest.length > 0) {
     const size = Math.max(1, Math.ceil(smallest.length / pieces));
     let removed = false;
-    for (let start = 0; start < smallest.length; ) {
+    for (let start = 0; start < smallest.length;) {
       if (!mayContinue()) return smallest;
       const rest = [...smallest.slice(0, start), ...smallest.slice(start + size)];
       if (await fails(rest)) {

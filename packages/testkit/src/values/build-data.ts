@@ -20,11 +20,7 @@ import type { Random } from "./random.ts";
  * fields, or a variant.
  */
 export type Model =
-  | null
-  | boolean
-  | Uint8Array
-  | readonly Model[]
-  | { readonly child: number; readonly value: Model };
+  null | boolean | Uint8Array | readonly Model[] | { readonly child: number; readonly value: Model };
 
 /** Thrown if the values of one column do not fit the index type of its dictionary. */
 export class DictionaryFull extends RangeError {}

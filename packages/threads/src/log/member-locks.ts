@@ -2,8 +2,7 @@
  * Each member holds a named lock, which Node releases when its thread ends. The locks assign member numbers
  * and show whether a member is alive (TH-9). No transaction waits for one.
  */
-import * as threads from "node:worker_threads";
-import { KhonsuError } from "@khonsu/core";
+import { locks } from "node:worker_threads";
 
 export interface HeldLock {
   release(): Promise<void>;
@@ -32,11 +31,5 @@ export function isAlive(store: string, member: number): Promise<boolean> {
 }
 
 function request<T>(store: string, member: number, use: (isFree: boolean) => T): Promise<Awaited<T>> {
-  if (threads.locks === undefined) {
-    const message = `A shared store needs Node 24.5 or later, and this is ${process.version}`;
-    throw new KhonsuError("KHONSU_INVALID_OPTION", message);
-  }
-  return threads.locks.request(`khonsu/${store}/${member}`, { ifAvailable: true }, (lock) =>
-    use(lock !== null),
-  );
+  return locks.request(`khonsu/${store}/${member}`, { ifAvailable: true }, (lock) => use(lock !== null));
 }

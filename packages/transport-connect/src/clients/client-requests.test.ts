@@ -4,7 +4,7 @@
  */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/helpers/manual-clock.ts";
 import { TransportError } from "../errors.ts";

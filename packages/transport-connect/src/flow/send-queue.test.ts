@@ -1,5 +1,5 @@
 /** Tests how the queue combines items into messages, and that it waits while the stream is full. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SendQueue } from "./send-queue.ts";
 

@@ -2,7 +2,7 @@
  * Tests that messages are read correctly from bytes that arrive in chunks of any size, and that oversized
  * ones are rejected.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MessageReader, prefixed } from "./message-reader.ts";
 

@@ -5,7 +5,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { type Entry, isIntact, type ReplicaId, type Slot } from "@khonsu/paxos";
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { EnvelopeSchema, RefusalCode, RetiredSchema } from "../../test/gen/khonsu/paxos/v1/message_pb.ts";
 import { envelope, envelopeOf, KINDS } from "../../test/helpers/envelopes.ts";

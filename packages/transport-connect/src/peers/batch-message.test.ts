@@ -1,7 +1,7 @@
 /** Compares the hand-written message of a batch with the code generated from `proto/`. */
 import { crc32 } from "node:zlib";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LinkRequestSchema } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { PREFIX_BYTES } from "../grpc/message-reader.ts";

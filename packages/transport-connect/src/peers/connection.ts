@@ -30,8 +30,8 @@ export class Connection {
   }
 
   /**
-   * Ends the connection and its streams in the next turn. The caller often reacts to a frame, and Node 22.12
-   * would free the stream that its parser is still using.
+   * Ends the connection and its streams in the next turn. The caller often reacts to a frame, and Node may
+   * then free the stream that its parser is still using.
    */
   destroy(): void {
     const error = new Error("the connection is closed");

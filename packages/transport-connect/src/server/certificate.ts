@@ -26,7 +26,7 @@ const CERTIFIED = Symbol("certified as");
 const chains = new WeakMap<TLSSocket, readonly X509Certificate[]>();
 
 /**
- * Makes the server keep the chain of each connection. Node 24.21 drops the intermediate certificates in its
+ * Makes the server keep the chain of each connection. Node may drop the intermediate certificates in its
  * own `secure` listener, before it reports the connection. `keylog` gives access to the socket earlier.
  */
 export function keepChains(server: TlsServer): void {

@@ -2,7 +2,7 @@
  * Closes an HTTP/2 connection of a server, and lets its open streams finish.
  *
  * `session.close()` only queues the GOAWAY. If a request arrives before that is sent, Node refuses it from
- * within the parser, and Node 22.12 then frees the stream that the parser is using, which corrupts the heap.
+ * within the parser, and may then free the stream that the parser is using, which corrupts the heap.
  * So the GOAWAY is sent first, and the session is closed in the next turn, when no further request gets in.
  */
 import { constants, type Http2Session, type Http2Stream } from "node:http2";

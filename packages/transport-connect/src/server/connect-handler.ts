@@ -1,11 +1,10 @@
 /**
- * Serves Connect's handlers on Node's HTTP servers. It replaces `connectNodeAdapter`, which lets a request
- * with an invalid authority throw out of the listener, so that the process ends, and which prints failed
+ * Serves Connect's handlers on Node's HTTP servers. It replaces `connectNodeAdapter`, which prints failed
  * requests to the console.
  */
-import type { ServerResponse } from "node:http";
+import { ServerResponse } from "node:http";
 import { Http2ServerRequest, Http2ServerResponse } from "node:http2";
-import { isIPv6 } from "node:net";
+import { pipeline } from "node:stream/promises";
 import {
   Code,
   ConnectError,
@@ -91,7 +90,7 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
       if (handler !== undefined) call(handler, request, response, options);
       else if (!options.http(request, response)) respondWithText(response, 404, "not found");
     } catch (error) {
-      // The request is invalid, for example without a usable authority, or a route threw an error.
+      // The request is invalid, or a route threw an error.
       options.onFailure(`${request.method} ${request.url}`, error);
       respondWithText(
         response,
@@ -141,7 +140,6 @@ function call(
   const values = createContextValues()
     .set(connectionKey, connectionOf(request))
     .set(messageBytesKey, options.messageBytesMax);
-  correctAuthority(request);
   const universal = universalRequestFromNodeRequest(request, response, undefined, values);
   const body = bodyUntil(universal.body as AsyncIterable<Uint8Array>, timeoutOf(request));
   handler({ ...universal, body })
@@ -161,8 +159,8 @@ async function respond(
   response: NodeResponse,
   result: UniversalServerResponse,
 ): Promise<void> {
-  if (response instanceof Http2ServerResponse && result.header?.has("grpc-status"))
-    sendTrailersOnly(response, result);
+  if (response instanceof ServerResponse) await sendOverHttp1(response, result);
+  else if (result.header?.has("grpc-status")) sendTrailersOnly(response, result);
   else await universalResponseToNodeResponse(result, response);
   if (!request.complete) setTimeout(abandon, LINGER_MS, request).unref();
 }
@@ -172,6 +170,25 @@ function abandon(request: NodeRequest): void {
   if (request.complete) return;
   if (request instanceof Http2ServerRequest) request.stream.close();
   else request.destroy();
+}
+
+/**
+ * Connect would first wait for the rest of the request. A client that never sends it would then get no
+ * refusal, and would outlast its deadline.
+ */
+function sendOverHttp1(response: ServerResponse, result: UniversalServerResponse): Promise<void> {
+  // The handler of a stream adds headers until its first message.
+  const sendHead = () => {
+    if (!response.headersSent) response.setHeaders(result.header ?? new Headers()).writeHead(result.status);
+  };
+  return pipeline(async function* () {
+    for await (const chunk of result.body ?? []) {
+      sendHead();
+      yield chunk;
+    }
+    sendHead();
+    if (result.trailer !== undefined) response.addTrailers([...result.trailer]);
+  }, response);
 }
 
 /**
@@ -187,8 +204,9 @@ function sendTrailersOnly(response: Http2ServerResponse, { status, header }: Uni
  * client ends.
  */
 function isClientGone(response: NodeResponse, error: unknown): boolean {
-  const isEnded = "stream" in response ? response.stream.destroyed : response.destroyed;
-  return isEnded && error instanceof ConnectError && [Code.Aborted, Code.Canceled].includes(error.code);
+  if (response instanceof ServerResponse)
+    return error instanceof Error && "code" in error && error.code === "ERR_STREAM_PREMATURE_CLOSE";
+  return response.stream.destroyed && error instanceof ConnectError && error.code === Code.Canceled;
 }
 
 /** A plain response for clients that do not use Connect. */
@@ -200,22 +218,4 @@ export function respondWithText(response: NodeResponse, status: number, text: st
   response.statusCode = status;
   response.setHeader("content-type", "text/plain; charset=utf-8");
   response.end(`${text}\n`);
-}
-
-/**
- * Puts an IPv6 address in the authority into brackets. Node's HTTP/2 client omits them, and Connect cannot
- * build a URL from `::1:50052`. Nor can it without a host, which a health check over HTTP/1.0 may lack.
- */
-function correctAuthority({ headers }: NodeRequest): void {
-  const authority = headers[":authority"];
-  if (typeof authority === "string") headers[":authority"] = bracketed(authority);
-  else headers.host ??= "localhost";
-}
-
-function bracketed(authority: string): string {
-  const colon = authority.lastIndexOf(":");
-  const host = authority.slice(0, colon);
-  // `::1:5005` is an IPv6 address too, but the client that omits the brackets always adds the port.
-  if (isIPv6(host)) return `[${host}]${authority.slice(colon)}`;
-  return isIPv6(authority) ? `[${authority}]` : authority;
 }

@@ -59,5 +59,5 @@ function before<T>(deadline: number, work: Promise<T>): Promise<T> {
 
 /** Many clients read the response only after they have sent the whole request. */
 async function discard(chunks: AsyncIterator<Uint8Array>): Promise<void> {
-  for (let isDone = false; !isDone; ) isDone = (await chunks.next()).done === true;
+  for (let isDone = false; !isDone;) isDone = (await chunks.next()).done === true;
 }

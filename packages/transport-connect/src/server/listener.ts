@@ -89,7 +89,7 @@ export class Listener {
         maxHeaderSize: headerBytesMax,
         headersTimeout: headerTimeoutMs,
         connectionsCheckingInterval: 1000,
-        IncomingMessage: upgrades.IncomingMessage,
+        shouldUpgradeCallback: upgrades.isUpgrade,
       },
       (request, response) => {
         if (this.#admits(request)) return handler(request, response);

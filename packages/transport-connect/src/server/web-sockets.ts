@@ -1,6 +1,6 @@
 /** Serves the WebSockets of `StreamRoutes` on the HTTP/1.1 server. */
 
-import { IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { messageOf } from "@khonsu/core/errors";
 import type { WebSocket, WebSocketServer } from "ws";
@@ -10,8 +10,8 @@ import { NO_HANDLERS, type StreamHandlers } from "../peers/peer-stream.ts";
 import type { MessageStream, SocketHandler } from "./stream-routes.ts";
 
 export interface Upgrades {
-  /** The class for the server's requests. It lets only those for a WebSocket route count as upgrades. */
-  readonly IncomingMessage: typeof IncomingMessage;
+  /** Other requests with the header, such as `Upgrade: h2c` of `curl --http2`, must stay ordinary ones. */
+  readonly isUpgrade: (request: IncomingMessage) => boolean;
   serve(request: IncomingMessage, socket: Duplex, head: Buffer): void;
 }
 
@@ -49,7 +49,7 @@ export function webSocketUpgrades(
     });
   };
   return {
-    IncomingMessage: upgradingOnly((request) => routes.has(request.url ?? "")),
+    isUpgrade: (request) => routes.has(request.url ?? ""),
     serve(request, socket, head) {
       socket.on("error", () => socket.destroy());
       serve(request, socket, head).catch((error: unknown) => {
@@ -62,26 +62,6 @@ export function webSocketUpgrades(
       });
     },
   };
-}
-
-/**
- * Once a server listens for upgrades, Node passes it every request with that header, such as `Upgrade: h2c`
- * of `curl --http2`. These must stay ordinary requests. Node 22.12 has no `shouldUpgradeCallback`.
- */
-function upgradingOnly(isRoute: (request: IncomingMessage) => boolean): typeof IncomingMessage {
-  const isUpgrade = Symbol("upgrade");
-  class Request extends IncomingMessage {
-    declare [isUpgrade]: boolean;
-
-    get upgrade(): boolean {
-      return this[isUpgrade] && isRoute(this);
-    }
-
-    set upgrade(value: boolean) {
-      this[isUpgrade] = value;
-    }
-  }
-  return Request;
 }
 
 class SocketStream implements MessageStream {

@@ -163,7 +163,7 @@ export async function wholeResponse(
   if (held === undefined) return response;
   const [number, length] = held;
   const whole = new Uint8Array(length);
-  for (let from = 0; from < length; ) {
+  for (let from = 0; from < length;) {
     const piece = readPiece(await call(message(PIECE_REQUEST, number, from)));
     if (from + piece.length > length)
       throw malformed("the pieces of a response are longer than the response");

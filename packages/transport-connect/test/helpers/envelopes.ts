@@ -16,7 +16,7 @@ import type {
   Slot,
 } from "@khonsu/paxos";
 import { entryChecksum } from "@khonsu/paxos/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const integer = fc.oneof(fc.nat(300), fc.maxSafeNat(), fc.constant(Number.MAX_SAFE_INTEGER));
 const uint32 = fc.oneof(fc.nat(300), fc.nat(0xffff_ffff));

@@ -76,7 +76,7 @@ async function transfer({ callers, seconds, skew }: ToCallers & { kind: "transfe
   const [messagesBefore, cpuBefore, startedAt] = [messages, process.cpuUsage(), performance.now()];
   const caller = async (_: unknown, index: number) => {
     const { transfer } = apis[index % apis.length]!;
-    for (let now = startedAt; now < startedAt + seconds * 1000; ) {
+    for (let now = startedAt; now < startedAt + seconds * 1000;) {
       const [from, other, sentAt] = [draw(), draw(), now];
       const to = other === from ? (from + 1) % ACCOUNTS : other;
       await transfer({ from, to, amount: 1 });

@@ -85,6 +85,7 @@ export function etcdClient(addresses: readonly string[], callMs = CALL_MS): Etcd
     hosts: addresses.map((address) => `http://${address}`),
     defaultCallOptions: ({ isStream }) =>
       isStream || callMs === Number.POSITIVE_INFINITY ? {} : { deadline: Date.now() + callMs },
+    // etcd3 takes the policies of cockatiel 3, so that dependency cannot be newer.
     faultHandling: { host: () => noop, global: noop },
   });
 }

@@ -11,7 +11,7 @@ export async function soak(contest: Contest, seconds: number): Promise<SuiteResu
   const node = await NodeStore.create("khonsu", 1);
   const audited = await contest.start(node, CALLERS);
   const intervals: Detail[] = [];
-  for (let elapsed = 0; elapsed < seconds; ) {
+  for (let elapsed = 0; elapsed < seconds;) {
     const length = Math.min(INTERVAL_SECONDS, seconds - elapsed);
     const ran = await audited.drive(length, CALLERS);
     elapsed += length;

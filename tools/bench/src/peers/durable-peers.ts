@@ -2,13 +2,15 @@
  * Peers that write a commit to disk before they acknowledge it. Each commit puts one key, and each caller
  * waits for its own.
  */
+
 import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { ClassicLevel } from "classic-level";
 import { open } from "lmdb";
-import { type Prepared, type Subject, Unavailable } from "../compare.ts";
+import type { Prepared, Subject } from "../compare.ts";
 import { concurrently } from "../concurrently.ts";
 import { pickKeys } from "../workload.ts";
 import type { PeerData } from "./peer-data.ts";
@@ -92,9 +94,6 @@ export function lmdbDurable({ keys, bytes }: PeerData, callers: number): Subject
 /** SQLite has one writer, and its commit blocks the thread, so callers run one after the other. */
 export function sqliteDurable({ keys, bytes }: PeerData, callers: number): Subject {
   return onDisk("node:sqlite, WAL, synchronous=FULL", async (directory) => {
-    const { DatabaseSync } = await import("node:sqlite").catch(() => {
-      throw new Unavailable("node:sqlite comes with Node 22.13 and newer");
-    });
     const db = new DatabaseSync(join(directory, "db"));
     db.exec("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL");
     db.exec("CREATE TABLE entry (key TEXT PRIMARY KEY, value BLOB) WITHOUT ROWID");

@@ -69,7 +69,7 @@ class EtcdRecords<S extends Columns> implements Records<S> {
   async *scan(from: string, limit: number): AsyncIterable<RecordOf<S>> {
     if (!this.#isReadOnly) throw new Error("A writer cannot compare what it scans");
     let start = from;
-    for (let left = limit; left > 0; ) {
+    for (let left = limit; left > 0;) {
       const size = Math.min(left, PAGE);
       // In etcd this end means all keys from the start on.
       const request = this.#client.getAll().inRange({ start, end: "\0" }).limit(size);

@@ -1,9 +1,11 @@
 /** Rows of about 31 bytes for the suites `rows` and `threads`, and the peers that hold them. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { open } from "lmdb";
-import { type Prepared, type Subject, Unavailable } from "../compare.ts";
+import type { Prepared, Subject } from "../compare.ts";
 import type { PickRow } from "../workload.ts";
 
 export interface Flight {
@@ -29,9 +31,6 @@ export function sqliteFlights({ rows, changes, pick }: FlightOptions): Subject {
   return {
     name: "node:sqlite in memory",
     prepare: async (): Promise<Prepared> => {
-      const { DatabaseSync } = await import("node:sqlite").catch(() => {
-        throw new Unavailable("node:sqlite comes with Node 22.13 and newer");
-      });
       const db = new DatabaseSync(":memory:");
       db.exec("CREATE TABLE flight (id INTEGER PRIMARY KEY, price REAL, name TEXT, stock INTEGER)");
       const [begin, commit] = [db.prepare("BEGIN"), db.prepare("COMMIT")];

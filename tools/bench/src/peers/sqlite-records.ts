@@ -2,22 +2,17 @@
  * Records in an in-memory table of Node's SQLite: one column per field, prepared statements, one transaction
  * at a time.
  */
-import type { DatabaseSync, SQLInputValue } from "node:sqlite";
-import { Unavailable } from "../compare.ts";
+import { DatabaseSync, type SQLInputValue } from "node:sqlite";
 import type { RecordOf, RecordType } from "../workloads/record-type.ts";
 import type { Columns, RecordStore, Records } from "../workloads/records.ts";
 import { OneAtATime } from "./one-at-a-time.ts";
 
 const SQL_TYPES = { int32: "INTEGER", float64: "REAL", utf8: "TEXT" } as const;
 
-/** @throws Unavailable if this Node has no SQLite */
 export async function sqliteRecords<S extends Columns>(
   type: RecordType<S>,
 ): Promise<RecordStore<S> & Disposable> {
-  const { DatabaseSync: Database } = await import("node:sqlite").catch(() => {
-    throw new Unavailable("node:sqlite comes with Node 22.13 and newer");
-  });
-  const db = new Database(":memory:");
+  const db = new DatabaseSync(":memory:");
   const columns = type.columns.map(([name, column]) => `${name} ${SQL_TYPES[column]} NOT NULL`);
   db.exec(`CREATE TABLE record (key TEXT PRIMARY KEY, ${columns.join(", ")}) WITHOUT ROWID`);
   const statements = {

@@ -1,5 +1,6 @@
 /** Node's SQLite in memory, with prepared statements and one transaction per unit of work. */
-import { type Subject, Unavailable } from "../compare.ts";
+import { DatabaseSync } from "node:sqlite";
+import type { Subject } from "../compare.ts";
 import { pickKeys } from "../workload.ts";
 import type { PeerData } from "./peer-data.ts";
 
@@ -7,9 +8,6 @@ export function sqliteSubject({ keys, bytes }: PeerData): Subject {
   return {
     name: "node:sqlite in memory",
     prepare: async () => {
-      const { DatabaseSync } = await import("node:sqlite").catch(() => {
-        throw new Unavailable("node:sqlite comes with Node 22.13 and newer");
-      });
       const db = new DatabaseSync(":memory:");
       db.exec("CREATE TABLE entry (key TEXT PRIMARY KEY, value BLOB) WITHOUT ROWID");
       const put = db.prepare("INSERT OR REPLACE INTO entry VALUES (?, ?)");

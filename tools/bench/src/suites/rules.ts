@@ -1,10 +1,11 @@
 /** What generated keys, references and checks cost an insert, and whether they make it retry. */
+import { DatabaseSync } from "node:sqlite";
 import { Khonsu, type MaybePromise, rowType, serial, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { connectCluster } from "@khonsu/transport-connect";
 import { khonsuCluster } from "../cluster/khonsu-cluster.ts";
 import { startCluster } from "../cluster/test-cluster.ts";
-import { type BenchCase, compare, type Subject, Unavailable } from "../compare.ts";
+import { type BenchCase, compare, type Subject } from "../compare.ts";
 import { concurrently } from "../concurrently.ts";
 import type { Detail, SuiteResult } from "../report/row.ts";
 import type { SuiteOptions } from "./suite.ts";
@@ -67,9 +68,6 @@ const SQLITE_TABLES = `
 const sqlite: Subject = {
   name: "node:sqlite in memory",
   async prepare() {
-    const { DatabaseSync } = await import("node:sqlite").catch(() => {
-      throw new Unavailable("node:sqlite comes with Node 22.13 and newer");
-    });
     const db = new DatabaseSync(":memory:");
     db.exec(SQLITE_TABLES);
     for (let id = 0; id < ACCOUNTS; id++) db.exec(`INSERT INTO accounts VALUES (${id}, 0)`);

@@ -18,12 +18,7 @@ export interface SmallBankOptions {
 }
 
 export type SmallBankKind =
-  | "amalgamate"
-  | "balance"
-  | "deposit checking"
-  | "send payment"
-  | "transact savings"
-  | "write check";
+  "amalgamate" | "balance" | "deposit checking" | "send payment" | "transact savings" | "write check";
 
 /**
  * A transaction with its parameters. All parameters are drawn, even those that the transaction does not use.

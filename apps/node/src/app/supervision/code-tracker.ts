@@ -8,7 +8,7 @@ export const MODULE: AppCode = { name: "", onStuck() {} };
 const OPEN_MAX = 20_000;
 
 export class CodeTracker implements Supervisor {
-  /** Before Node 24 it would slow down every promise of the node, and make ending code abort the process. */
+  /** Without context frames it would slow down every promise, and make ending code abort the process. */
   readonly #storage = hasContextFrames() ? new AsyncLocalStorage<AppCode | undefined>() : undefined;
   /** Only without the storage: the code that has not ended, and that which `enter` is calling. */
   readonly #open = new Set<AppCode>();
@@ -70,8 +70,5 @@ export class CodeTracker implements Supervisor {
 }
 
 function hasContextFrames(): boolean {
-  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
-  return Number.parseInt(process.versions.node, 10) >= 24
-    ? !flags.includes("--no-async-context-frame")
-    : flags.includes("--experimental-async-context-frame");
+  return ![...process.execArgv, process.env.NODE_OPTIONS].join(" ").includes("--no-async-context-frame");
 }

@@ -36,7 +36,7 @@ async function interrupt(heartbeat: number): Promise<void> {
   const noticedAt = performance.now();
   try {
     await main.connect();
-    for (let previous: Verdict | undefined; isStalled(); ) {
+    for (let previous: Verdict | undefined; isStalled();) {
       const verdict = await settledVerdict(main, async (frames) => {
         const milliseconds = limitMs + performance.now() - noticedAt;
         // The thread stands still here, so nothing changes between the verdict and its effect.

@@ -82,7 +82,7 @@ export async function importParts(
 async function* ahead<T>(items: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
   const iterator = items[Symbol.asyncIterator]();
   try {
-    for (let next = iterator.next(); ; ) {
+    for (let next = iterator.next(); ;) {
       const { done, value } = await next;
       if (done) return;
       next = iterator.next();

@@ -18,7 +18,7 @@ export async function* partsOf(
   let gathered: RecordBatch[] = [];
   let count = 0;
   for await (const batch of batches) {
-    for (let at = 0; at < batch.numRows; ) {
+    for (let at = 0; at < batch.numRows;) {
       const slice = batch.slice(at, Math.min(batch.numRows, at + rows - count));
       gathered.push(slice);
       count += slice.numRows;
@@ -56,7 +56,7 @@ export function groupBy(
   }
   const read = columnReaders(batch)[at]!;
   const runs = new Map<string, { readonly source: 0; readonly start: number; readonly length: number }[]>();
-  for (let start = 0; start < batch.numRows; ) {
+  for (let start = 0; start < batch.numRows;) {
     const value = toText(read(start));
     if (value === null)
       throw new FileError(

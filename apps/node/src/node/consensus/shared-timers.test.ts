@@ -2,7 +2,7 @@
  * Callbacks that are due in the same millisecond share one timer. Each runs once, and cancelling one leaves
  * no timer behind.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SharedTimers } from "./shared-timers.ts";
 

@@ -1,7 +1,7 @@
 /** Tests that the computed placement spreads replicas evenly and moves few of them when members change. */
 
 import { howMany } from "@khonsu/properties/how-many";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { admissionOf, bootstrapped, history, intention } from "../../../test/directory-arbitraries.ts";
 import { applyCommand } from "../apply.ts";

@@ -1,6 +1,6 @@
 /** Tests where a shard is split, for any keys and value sizes. */
 import { finish } from "@khonsu/core/tables";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";

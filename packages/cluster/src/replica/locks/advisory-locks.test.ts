@@ -1,6 +1,6 @@
 /** Tests which transactions get an advisory lock, in which order, and when a lock is released. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ManualRuntime } from "../../../test/manual-runtime.ts";
 import type { AdvisoryLockRequest } from "../../ports/advisory-lock-request.ts";

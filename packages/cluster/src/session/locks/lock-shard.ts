@@ -55,7 +55,7 @@ export async function unlessLockShardIsDown(
 ): Promise<LockResponse | undefined> {
   const { runtime, shards } = client;
   const health = healthOf(shards);
-  for (let isProbed = false; ; ) {
+  for (let isProbed = false; ;) {
     const begunAt = runtime.now();
     const settled = await within<LockResponse | undefined | "late">(
       runtime,

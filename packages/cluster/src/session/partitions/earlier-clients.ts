@@ -54,7 +54,7 @@ export class EarlierClients {
       if (reportedVersion(shards, shard) < GUARDS_VERSION) return response?.kind !== "moved";
     }
     const time = { kind: "exact", timestamp: at } as const;
-    for (let rest = range; ; ) {
+    for (let rest = range; ;) {
       const request = { keys: [], ranges: [{ ...PAGE, range: rest }] };
       const read = { kind: "read", time, isFresh: false, request, epoch } as const;
       const response = await shards.ask(shard, read);

@@ -53,7 +53,7 @@ export class CurrentSnapshot implements SnapshotReader {
     let response = await (tx.snapshot === undefined
       ? this.#readFirst(part, request)
       : this.#read(part, request));
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       if (this.#advancing !== undefined) await this.#advancing;
       else if (response.at < tx.snapshot!) response = await this.#read(part, request);
       else if (earliestOf(response) <= tx.snapshot!) break;

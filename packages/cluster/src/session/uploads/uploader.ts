@@ -208,7 +208,7 @@ export class Uploader {
   /** UP-8: until a shard has a piece, the upload follows its key out of a shard that was merged. */
   async #callOwner(step: Step): Promise<UploadResponse> {
     const { runtime } = this.#host;
-    for (const deadline = runtime.now() + REQUEST_TIMEOUT_MS; runtime.now() < deadline; ) {
+    for (const deadline = runtime.now() + REQUEST_TIMEOUT_MS; runtime.now() < deadline;) {
       const response = await this.#tryCall(this.#shard, step);
       if (response !== undefined) return response;
       await pause(runtime, jittered(runtime, MOVING_MS));

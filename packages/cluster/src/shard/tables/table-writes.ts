@@ -106,7 +106,7 @@ export function* merged(
   mode: WriteMode,
 ): Steps<ShardValue | undefined> {
   let value = base;
-  for (let next = 0; next < steps.length; ) {
+  for (let next = 0; next < steps.length;) {
     const step = steps[next++]!;
     const { change, isPartial, rows } = step;
     if (change !== undefined) {

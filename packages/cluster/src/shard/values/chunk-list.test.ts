@@ -308,7 +308,7 @@ test.each(range(1, 1 + howMany(1, 30)))(
         }
       })();
       const owner = () => world.placement.keys.shardOf("notes");
-      for (let moves = 0; moves < 3; ) {
+      for (let moves = 0; moves < 3;) {
         const source = owner();
         while (!world.node.replicaOf(source)!.log.machine.versions.newest("notes")!.value!.hasHeldRows)
           await world.pause(200);

@@ -2,7 +2,7 @@
 import { encodeBatches, toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RowError } from "../row-error.ts";
 import { ShardValue } from "./shard-value.ts";

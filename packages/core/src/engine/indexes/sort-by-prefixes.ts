@@ -60,7 +60,7 @@ function* eachRun(
   sort: (from: number, to: number) => Generator<void, void, void>,
 ): Generator<void, void, void> {
   const endsRun = (row: number) => !continuesRun(row);
-  for (let row = 1; row < length; ) {
+  for (let row = 1; row < length;) {
     const end = Math.min(length, row + SLICE_ROWS);
     for (row = firstWhere(row, end, needsSort); row < end; row = firstWhere(row, end, needsSort)) {
       let from = row - 1;

@@ -125,7 +125,7 @@ function sliceOf({ start, data }: Segment, from: number, to: number): Data {
 /** The last segment that starts at or before a slot. */
 function indexOf(segments: readonly Segment[], slot: number): number {
   let low = 0;
-  for (let high = segments.length - 1; low < high; ) {
+  for (let high = segments.length - 1; low < high;) {
     const middle = (low + high + 1) >>> 1;
     if (segments[middle]!.start <= slot) low = middle;
     else high = middle - 1;

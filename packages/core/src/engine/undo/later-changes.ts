@@ -90,7 +90,7 @@ function summaryAt(first: HistorySegment, level: number): SegmentSummary | undef
 
 function combineRuns(first: HistorySegment, level: number): SegmentSummary | undefined {
   const parts: SegmentSummary[] = [];
-  for (let next: HistorySegment | undefined = first; parts.length < FANOUT; ) {
+  for (let next: HistorySegment | undefined = first; parts.length < FANOUT;) {
     const part: SegmentSummary | undefined = next && summaryAt(next, level);
     if (part === undefined) return undefined;
     parts.push(part);

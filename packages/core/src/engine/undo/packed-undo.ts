@@ -30,7 +30,7 @@ const writer = new ByteWriter();
 
 /** Of the new cells, it keeps only those of index entries. @param records of whole changes, in order */
 export function* piecesOf(records: readonly UndoRecord[], table: Table): Generator<UndoPiece, void> {
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const counts: number[] = [];
     const continues = at > 0;
     for (; at < records.length && writer.length < PIECE_BYTES; at++) {
@@ -95,7 +95,7 @@ export class PackedUndo {
     let stamp: CommitStamp | undefined;
     for (const { counts, records: bytes } of this.pieces) {
       const records: UndoRecord[] = [];
-      for (let reader = new ByteReader(bytes), at = 0; !reader.isAtEnd; ) {
+      for (let reader = new ByteReader(bytes), at = 0; !reader.isAtEnd;) {
         const flags = reader.byte();
         if (flags & Flag.nextChange) {
           const last = stamp?.timestamp ?? start;

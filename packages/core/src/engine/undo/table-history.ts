@@ -297,7 +297,7 @@ export class HistorySegment implements OldCells {
     const columns = this.table.rows.types.length;
     for (let number = from, at = this.#endOf(from - 1); number < to; number++) {
       let cells: (Cell | undefined)[] = [];
-      for (let last = -1; at < this.#endOf(number); ) {
+      for (let last = -1; at < this.#endOf(number);) {
         const rowId = slots[at++]! | 0;
         const tag = slots[at++]!;
         const value = slots[at++]!;

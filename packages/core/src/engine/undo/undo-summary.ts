@@ -31,7 +31,7 @@ export class UndoSummary {
 /** An integer is its own hash, so each bit mixes it again. */
 function bitsOf(hashOfKey: number): number[] {
   const bits: number[] = [];
-  for (let hash = hashOfKey; bits.length < BITS_PER_KEY; ) {
+  for (let hash = hashOfKey; bits.length < BITS_PER_KEY;) {
     hash = Math.imul(hash + 1, 0x9e3779b1);
     hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
     hash ^= hash >>> 15;

@@ -21,13 +21,14 @@ const CLOSED = {
   allow_persistent_secrets: "false",
 };
 
-/** Earlier versions end a streamed result that fails as if it were complete. */
-const MAJOR_MIN = 2;
-
-/** @throws EngineFault */
-export function checkVersion(version: string): void {
-  if (Number.parseInt(version.replace(/^v/, ""), 10) >= MAJOR_MIN) return;
-  const message = `SQL needs version ${MAJOR_MIN} of DuckDB, and ${version} is installed: npm install @duckdb/node-bindings@latest`;
+/**
+ * The package does not report its own version, so this looks for the newest function that is used.
+ * @throws EngineFault
+ */
+export function checkBindings(bindings: object): void {
+  if ("vector_get_string_data" in bindings) return;
+  const message =
+    "SQL needs 2.0.1-r.2 or newer of DuckDB's package: npm install @duckdb/node-bindings@latest";
   throw new EngineFault({ type: "Absent", message });
 }
 
@@ -36,7 +37,7 @@ export async function openInstance(
   { memoryBytes, threads }: EngineSettings,
   prepare?: (connection: Connection) => Promise<void>,
 ): Promise<Instance> {
-  checkVersion(duckdb.library_version());
+  checkBindings(duckdb);
   const config = duckdb.create_config();
   const settings = {
     ...CLOSED,

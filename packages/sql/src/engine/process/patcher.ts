@@ -56,7 +56,7 @@ export class Patcher {
     const types = names.map((_, i) => duckdb.column_logical_type(result, i));
     const schema = new Schema(types.map((type, i) => arrowFieldOf(names[i]!, type)));
     const [given, changed] = [columnReaders(batch), new Set<string>()];
-    for (let start = 0; start < ids.length; ) {
+    for (let start = 0; start < ids.length;) {
       const chunk = (await duckdb.fetch_chunk(result))!;
       const length = duckdb.data_chunk_get_size(chunk);
       const columns = types.map((type, i) =>

@@ -102,7 +102,7 @@ function replace(
 /** Follows single successors from the initial version (VR-2). */
 function chainOf(next: ReadonlyMap<Value, readonly Value[]>): Map<Value, number> {
   const ranks = new Map<Value, number>([[null, 0]]);
-  for (let version: Value = null; ; ) {
+  for (let version: Value = null; ;) {
     const successors: readonly Value[] = next.get(version) ?? [];
     const successor = successors[0];
     if (successors.length !== 1 || successor === undefined || ranks.has(successor)) return ranks;

@@ -39,7 +39,7 @@ function built({ nodes, edges }: RandomGraph): Graph {
 /** Computes reachability by repeating until nothing changes. */
 function reaches({ nodes, first, to }: Graph): boolean[][] {
   const reach = Array.from({ length: nodes }, () => new Array<boolean>(nodes).fill(false));
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (let from = 0; from < nodes; from++) {
       for (let edge = first[from]!; edge < first[from + 1]!; edge++) {

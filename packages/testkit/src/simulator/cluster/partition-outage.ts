@@ -165,7 +165,7 @@ class Arrivals {
 
   async run(milliseconds: number, gapMs: number, isChecked: boolean): Promise<void> {
     const { runtime } = this.#cluster;
-    for (const end = runtime.now() + milliseconds; runtime.now() < end; ) {
+    for (const end = runtime.now() + milliseconds; runtime.now() < end;) {
       this.#arrive(isChecked);
       await runtime.elapse(this.#prng.integer(0, 2 * gapMs));
     }

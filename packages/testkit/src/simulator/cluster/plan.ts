@@ -26,9 +26,7 @@ export type ClusterOperation = {
 );
 
 export type ClusterPart =
-  | ClusterOperation
-  | TableOperation
-  | { readonly kind: "fault"; readonly event: FaultEvent };
+  ClusterOperation | TableOperation | { readonly kind: "fault"; readonly event: FaultEvent };
 
 export interface ClusterSetup {
   readonly profile: ProfileName;

@@ -6,8 +6,7 @@ import type { NodeProcess } from "./node-machine.ts";
 
 /** A request to a shard, or to the directory of a node. */
 export type SimulatedRequest =
-  | { readonly channel: "shard"; readonly shard: number }
-  | { readonly channel: "directory" };
+  { readonly channel: "shard"; readonly shard: number } | { readonly channel: "directory" };
 
 export type RequestPacket =
   | {

@@ -211,7 +211,7 @@ class ClusterSimulation {
   /** Switches the shards to the latest feature version, which requires all nodes, before faults begin. */
   async #switchShards(): Promise<void> {
     const { router } = this.#cluster.node(1);
-    for (let shard = 0; shard < this.#plan.setup.shards; ) {
+    for (let shard = 0; shard < this.#plan.setup.shards;) {
       const response = await router
         .ask(shard, { kind: "featureVersion", isOfNode: false })
         .catch(() => undefined);

@@ -85,8 +85,7 @@ export interface TestClusterOptions {
 const SLOW_APPLY_MS = 1200;
 
 type Packet =
-  | { readonly kind: "envelope"; readonly group: number; readonly envelope: Envelope }
-  | RequestPacket;
+  { readonly kind: "envelope"; readonly group: number; readonly envelope: Envelope } | RequestPacket;
 
 interface Running {
   readonly process: NodeProcess;
