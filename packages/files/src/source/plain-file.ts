@@ -1,6 +1,9 @@
 /** Reads a file at any position, for formats whose index is at the end. */
 import { type FileHandle, open } from "node:fs/promises";
 
+/** A program may drop a reader without ending it, and Node ends a process whose open handle is collected. */
+const dropped = new FinalizationRegistry<FileHandle>((handle) => void handle.close().catch(() => {}));
+
 export class PlainFile implements AsyncDisposable {
   readonly size: number;
   readonly #handle: FileHandle;
@@ -8,6 +11,7 @@ export class PlainFile implements AsyncDisposable {
   private constructor(handle: FileHandle, size: number) {
     this.#handle = handle;
     this.size = size;
+    dropped.register(this, handle, this);
   }
 
   static async open(path: string): Promise<PlainFile> {
@@ -32,7 +36,7 @@ export class PlainFile implements AsyncDisposable {
   /** Fills `bytes`. @throws Error if the file ends before that */
   async readInto(bytes: Uint8Array, position: number): Promise<void> {
     const { length } = bytes;
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       const { bytesRead } = await this.#handle.read(bytes, filled, length - filled, position + filled);
       if (bytesRead === 0) throw new Error("it became shorter while it was read");
       filled += bytesRead;
@@ -40,6 +44,7 @@ export class PlainFile implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    dropped.unregister(this);
     await this.#handle.close();
   }
 }
