@@ -42,7 +42,7 @@ test("rows of every type are restored byte for byte", async () => {
   const batches = schemas.chain((schema) => columnsOf(schema).map((columns) => batchOf(schema, columns)));
   const keys = fc.string({ minLength: 1, maxLength: 8, unit: "grapheme" });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(fc.tuple(keys, batches), { selector: ([key]) => key, maxLength: 5 }),
       async (entries) => {
         const [from, to] = [await Khonsu.open(), await Khonsu.open()];

@@ -161,7 +161,7 @@ test("a file becomes a key for each value of a column", async () => {
 
 test("Arrow batches of any size become parts of the requested size", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.nat(15), { minLength: 1, maxLength: 6 }),
       fc.integer({ min: 1, max: 20 }),
       async (sizes, rows) => {

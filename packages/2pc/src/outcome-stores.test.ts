@@ -41,7 +41,7 @@ function inOrder(known: Known): (readonly [TransactionId, number])[] {
     .map((each) => [each.id, each.value] as const);
 }
 
-test("TransactionMap behaves like a map keyed by the formatted id", () => {
+test("TransactionMap behaves like a map keyed by the formatted id", async () => {
   const property = fc.property(steps, (all) => {
     const map = new TransactionMap<number>();
     const known: Known = new Map();
@@ -65,10 +65,10 @@ test("TransactionMap behaves like a map keyed by the formatted id", () => {
     const values = (of: Iterable<number>) => [...of].sort((a, b) => a - b);
     expect(values(map.values())).toEqual(values([...known.values()].map(({ value }) => value)));
   });
-  fc.assert(property, { numRuns: howMany(100, 1000) });
+  await fc.assert(property, { numRuns: howMany(100, 1000) });
 });
 
-test("settled commits are found until they expire, and a copy is unaffected by later changes", () => {
+test("settled commits are found until they expire, and a copy is unaffected by later changes", async () => {
   const property = fc.property(steps, steps, (before, after) => {
     const table = new ByStartTime(() => new SettledCommits());
     const known: Known = new Map();
@@ -95,5 +95,5 @@ test("settled commits are found until they expire, and a copy is unaffected by l
     const sorted = copies.flatMap((copy) => [...copy.entries()]);
     expect(sorted).toEqual(expected);
   });
-  fc.assert(property, { numRuns: howMany(100, 1000) });
+  await fc.assert(property, { numRuns: howMany(100, 1000) });
 });

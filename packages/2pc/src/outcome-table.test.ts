@@ -198,7 +198,7 @@ test("a snapshot is unaffected by records applied before its entries are read", 
   expect([snapshot.floor, snapshot.size, [...snapshot.entries]]).toEqual([-1, 3, before.entries]);
 });
 
-test("packing values as numbers is not observable", () => {
+test("packing values as numbers is not observable", async () => {
   const id = fc.record({ birth: fc.nat({ max: 12 }), random: fc.nat({ max: 1 }), home: fc.nat({ max: 1 }) });
   const record = fc
     .tuple(
@@ -246,5 +246,5 @@ test("packing values as numbers is not observable", () => {
     }
     expect([...packed.unfinished()].length).toBe([...plain.unfinished()].length);
   });
-  fc.assert(property, { numRuns: howMany(100, 1000) });
+  await fc.assert(property, { numRuns: howMany(100, 1000) });
 });

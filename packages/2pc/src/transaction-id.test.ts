@@ -6,18 +6,18 @@ import { compareTransactionIds, formatTransactionId, parseTransactionId } from "
 const part = fc.nat(Number.MAX_SAFE_INTEGER);
 const id = fc.record({ birth: part, random: part, home: part });
 
-test("an id round-trips through its text form", () => {
-  fc.assert(
+test("an id round-trips through its text form", async () => {
+  await fc.assert(
     fc.property(id, (some) => {
       expect(parseTransactionId(formatTransactionId(some))).toEqual(some);
     }),
   );
 });
 
-test("ids are ordered by start timestamp, then random part, then home, and equal only to themselves", () => {
+test("ids are ordered by start timestamp, then random part, then home, and equal only to themselves", async () => {
   const small = fc.nat(2);
   const few = fc.record({ birth: small, random: small, home: small });
-  fc.assert(
+  await fc.assert(
     fc.property(few, few, (a, b) => {
       const order = compareTransactionIds(a, b);
       expect(Math.sign(order)).toBe(-Math.sign(compareTransactionIds(b, a)) + 0);

@@ -22,8 +22,8 @@ const rates: fc.Arbitrary<FaultRates> = fc.record({
 const TROUBLED_TICKS = 600;
 const HEALED_TICKS = 3000;
 
-test("every transaction terminates atomically despite lost messages and crashes", () => {
-  fc.assert(
+test("every transaction terminates atomically despite lost messages and crashes", async () => {
+  await fc.assert(
     fc.property(fc.integer(), rates, (seed, faults) => {
       const town = new Town(seed, faults);
       for (let tick = 0; tick < TROUBLED_TICKS; tick += 1) town.tick();

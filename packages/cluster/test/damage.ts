@@ -32,11 +32,11 @@ export function damaged(
 }
 
 /** @returns how many of the inputs were rejected */
-export function assertNothingElse<T>(
+export async function assertNothingElse<T>(
   bytes: fc.Arbitrary<Uint8Array>,
   encode: (message: T) => Uint8Array,
   decode: (bytes: Uint8Array) => T,
-): number {
+): Promise<number> {
   let refused = 0;
   const property = fc.property(bytes, (each) => {
     try {
@@ -47,6 +47,6 @@ export function assertNothingElse<T>(
       refused++;
     }
   });
-  fc.assert(property, { numRuns: howMany(300, 5000) });
+  await fc.assert(property, { numRuns: howMany(300, 5000) });
   return refused;
 }

@@ -30,7 +30,7 @@ const originals = tables.map((table) => encodeBatches(table.batches));
 const change = fc.tuple(fc.nat(), fc.oneof(fc.nat({ max: 255 }), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)));
 const changes = fc.array(change, { maxLength: 3 });
 
-test("merging forged rows gives a readable value or a row error", () => {
+test("merging forged rows gives a readable value or a row error", async () => {
   const met = { merged: 0, refused: 0 };
   const property = fc.property(
     fc.constantFrom(...originals),
@@ -50,7 +50,7 @@ test("merging forged rows gives a readable value or a row error", () => {
       }
     },
   );
-  fc.assert(property, { numRuns: howMany(400, 4000) });
+  await fc.assert(property, { numRuns: howMany(400, 4000) });
   expect(met.merged).toBeGreaterThan(20);
   expect(met.refused).toBeGreaterThan(20);
 });

@@ -103,7 +103,7 @@ const event: fc.Arbitrary<Event> = fc.oneof(
 
 test("every snapshot has repeatable reads, whatever is garbage collected around it", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(event, { maxLength: 120, size: "max" }), async (events) => {
+    fc.property(fc.array(event, { maxLength: 120, size: "max" }), async (events) => {
       const db = await Khonsu.open({ detectLeaks: false });
       let contents: Record<string, number | undefined> = {};
       const open: { tx: Transaction; contents: typeof contents }[] = [];

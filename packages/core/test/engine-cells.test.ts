@@ -94,25 +94,25 @@ function checkRows(type: DataType, random: Random, size: number, isWide = false)
   expect(describeRows(source)).toEqual(texts);
 }
 
-function forSeeds(numRuns: number, check: (random: Random) => void): void {
-  fc.assert(
+async function forSeeds(numRuns: number, check: (random: Random) => void): Promise<void> {
+  await fc.assert(
     fc.property(fc.noShrink(fc.noBias(fc.integer())), (seed) => check(new Random(seed))),
     { numRuns },
   );
 }
 
-test.each(TYPE_CASES)("rows of $name change in place", ({ make }) => {
-  forSeeds(howMany(1, 10), (random) => checkRows(make(), random, 120));
+test.each(TYPE_CASES)("rows of $name change in place", async ({ make }) => {
+  await forSeeds(howMany(1, 10), (random) => checkRows(make(), random, 120));
 });
 
-test("wide rows change in place", () => {
-  forSeeds(howMany(10, 200), (random) => checkRows(randomType(random, 1), random, 120, true));
+test("wide rows change in place", async () => {
+  await forSeeds(howMany(10, 200), (random) => checkRows(randomType(random, 1), random, 120, true));
 });
 
-test("rows of random nested types change in place", () => {
-  forSeeds(howMany(30, 500), (random) => checkRows(randomType(random, 2), random, 120));
+test("rows of random nested types change in place", async () => {
+  await forSeeds(howMany(30, 500), (random) => checkRows(randomType(random, 2), random, 120));
 });
 
-test("rows change in place in several chunks", () => {
-  forSeeds(howMany(2, 20), (random) => checkRows(randomType(random, 1), random, 4 * CHUNK_ROWS));
+test("rows change in place in several chunks", async () => {
+  await forSeeds(howMany(2, 20), (random) => checkRows(randomType(random, 1), random, 4 * CHUNK_ROWS));
 });

@@ -14,8 +14,8 @@ import type { Bound, IndexRange } from "../src/table/index-range.ts";
 import { comparePrefixes, type SortValue } from "../src/table/sort-value.ts";
 import { finish } from "../src/table/steps.ts";
 
-function forSeeds(numRuns: number, check: (random: Random) => void): void {
-  fc.assert(
+async function forSeeds(numRuns: number, check: (random: Random) => void): Promise<void> {
+  await fc.assert(
     fc.property(fc.noShrink(fc.noBias(fc.integer())), (seed) => check(new Random(seed))),
     { numRuns },
   );
@@ -54,65 +54,68 @@ function isBefore(entry: readonly SortValue[], { values, isAfter }: Bound): bool
   return order < 0 || (order === 0 && isAfter);
 }
 
-test.each([true, false])("trees (abbreviated keys: %s) and entry lists match a sorted array", (hasKeys) => {
-  forSeeds(howMany(12, 150), (random) => {
-    const packedParts = random.pick([0, 0, 2, 3]);
-    const columns = Array.from({ length: Math.max(2, packedParts + 1) }, (_, part) =>
-      random.pick(part < packedParts ? INTEGERS : COLUMNS),
-    );
-    const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
-    const entries: SortValue[][] = [];
-    const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
-    const rows = {
-      parts: columns.length + 1,
-      packedParts,
-      valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
-      compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
-    };
-    const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
-    const bound = (): Bound => ({
-      values: randomValues().slice(0, random.below(columns.length + 1)),
-      isAfter: random.chance(),
-    });
-    const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
-      for (let i = 0; i < 8; i++) {
-        const range: IndexRange = { index: "", low: bound(), high: bound() };
-        const expected = rowIds.filter(
-          (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
-        );
-        const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
-        index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
-        expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
-        expect(index.count(range)).toBe(expected.length);
-      }
-    };
-    const present = Array.from({ length: random.pick([0, 28, 29, 800, 2000]) }, newRow);
-    let tree = finish(BTree.build(rows, Int32Array.from(sorted(present)), hasKeys));
-    const list = new EntryList<number>();
-    for (const rowId of present) list.add(entries[rowId]!, rowId);
-    for (let round = 0; round < 5; round++) {
-      const [original, before] = [tree, sorted(present)];
-      tree = tree.copy(rows);
-      for (let left = 1500; left > 0; left--) {
-        if (isAdding(random, round)) {
-          const rowId = newRow();
-          present.push(rowId);
-          // An update moves the entry before it changes the row.
-          const entry = entries.pop()!;
-          for (const index of [tree, list]) index.add(entry, rowId);
-          entries.push(entry);
-        } else if (present.length > 0) {
-          const rowId = present.splice(random.below(present.length), 1)[0]!;
-          for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+test.each([true, false])(
+  "trees (abbreviated keys: %s) and entry lists match a sorted array",
+  async (hasKeys) => {
+    await forSeeds(howMany(12, 150), (random) => {
+      const packedParts = random.pick([0, 0, 2, 3]);
+      const columns = Array.from({ length: Math.max(2, packedParts + 1) }, (_, part) =>
+        random.pick(part < packedParts ? INTEGERS : COLUMNS),
+      );
+      const randomValues = () => columns.map((column) => (random.chance(10) ? null : column(random)));
+      const entries: SortValue[][] = [];
+      const newRow = () => entries.push([...randomValues(), entries.length]) - 1;
+      const rows = {
+        parts: columns.length + 1,
+        packedParts,
+        valueAt: (rowId: number, part: number) => entries[rowId]![part]!,
+        compare: (rowId: number, values: readonly SortValue[]) => comparePrefixes(entries[rowId]!, values),
+      };
+      const sorted = (rowIds: readonly number[]) => rowIds.toSorted((a, b) => rows.compare(a, entries[b]!));
+      const bound = (): Bound => ({
+        values: randomValues().slice(0, random.below(columns.length + 1)),
+        isAfter: random.chance(),
+      });
+      const check = (index: BTree | EntryList<number>, rowIds: readonly number[]) => {
+        for (let i = 0; i < 8; i++) {
+          const range: IndexRange = { index: "", low: bound(), high: bound() };
+          const expected = rowIds.filter(
+            (id) => !isBefore(entries[id]!, range.low) && isBefore(entries[id]!, range.high),
+          );
+          const [isReverse, limit, found] = [random.chance(), random.pick([1, 40, 1e6]), [] as number[]];
+          index.scan(range, isReverse, (rowId) => found.push(rowId) < limit);
+          expect(found.join()).toBe((isReverse ? expected.toReversed() : expected).slice(0, limit).join());
+          expect(index.count(range)).toBe(expected.length);
         }
+      };
+      const present = Array.from({ length: random.pick([0, 28, 29, 800, 2000]) }, newRow);
+      let tree = finish(BTree.build(rows, Int32Array.from(sorted(present)), hasKeys));
+      const list = new EntryList<number>();
+      for (const rowId of present) list.add(entries[rowId]!, rowId);
+      for (let round = 0; round < 5; round++) {
+        const [original, before] = [tree, sorted(present)];
+        tree = tree.copy(rows);
+        for (let left = 1500; left > 0; left--) {
+          if (isAdding(random, round)) {
+            const rowId = newRow();
+            present.push(rowId);
+            // An update moves the entry before it changes the row.
+            const entry = entries.pop()!;
+            for (const index of [tree, list]) index.add(entry, rowId);
+            entries.push(entry);
+          } else if (present.length > 0) {
+            const rowId = present.splice(random.below(present.length), 1)[0]!;
+            for (const index of [tree, list]) index.remove(entries[rowId]!, rowId);
+          }
+        }
+        check(original, before);
+        for (const index of [tree, list]) check(index, sorted(present));
       }
-      check(original, before);
-      for (const index of [tree, list]) check(index, sorted(present));
-    }
-  });
-});
+    });
+  },
+);
 
-test("abbreviated keys never decrease along the prefixes, whatever their base", () => {
+test("abbreviated keys never decrease along the prefixes, whatever their base", async () => {
   const magnitudes = [
     0,
     5e-324,
@@ -128,7 +131,7 @@ test("abbreviated keys never decrease along the prefixes, whatever their base", 
     Number.MAX_VALUE,
     Infinity,
   ];
-  forSeeds(howMany(300, 20_000), (random) => {
+  await forSeeds(howMany(300, 20_000), (random) => {
     const centers = [0, 1].map(() => random.pick(magnitudes) * random.pick([1, -1]));
     const near = () =>
       random.pick(centers) * (1 + random.pick([0, 0, 2 ** -52, -(2 ** -30), 2 ** -8])) +
@@ -200,8 +203,8 @@ test("a tree keeps its leaves full and in order while rows arrive all over it", 
   expect(tree.arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) / stored.length).toBeLessThan(15);
 });
 
-test("a hash index and its copies find what a map finds", () => {
-  forSeeds(howMany(20, 300), (random) => {
+test("a hash index and its copies find what a map finds", async () => {
+  await forSeeds(howMany(20, 300), (random) => {
     const column = random.pick(COLUMNS);
     const keys: KeyValue[] = [];
     const rows = { hasKey: (rowId: number, key: KeyValue) => [keys[rowId]].includes(key) };

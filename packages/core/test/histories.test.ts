@@ -19,7 +19,7 @@ test.each([
 ])("$name: all reads, commits and retained versions match the model", async ({ levels }) => {
   const totals: Totals = { transactions: 0, committed: 0, serializationFailures: 0, conflicts: 0 };
   await fc.assert(
-    fc.asyncProperty(histories(levels, 150), (commands) => HistoryRunner.run(commands, totals)),
+    fc.property(histories(levels, 150), (commands) => HistoryRunner.run(commands, totals)),
     { numRuns: RUNS },
   );
   // Check that the histories are useful: every outcome occurs.

@@ -85,8 +85,8 @@ function keepFromVersion(kept: Kept, table: Rows, model: Model, random: Random):
   }
 }
 
-test("every version of a table keeps its rows, also when versions branch", () => {
-  fc.assert(
+test("every version of a table keeps its rows, also when versions branch", async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
       const size = random.pick([3, 70, 250]);
@@ -131,7 +131,7 @@ test("every version of a table keeps its rows, also when versions branch", () =>
 
 test("batches, snapshots, watch events and a storage's tables keep their rows", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.noBias(fc.integer()), async (seed) => {
+    fc.property(fc.noBias(fc.integer()), async (seed) => {
       const random = new Random(seed);
       const records: RowsCommitRecord[] = [];
       const storage = {

@@ -34,8 +34,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   }),
 );
 
-test("cursors return the next existing key in both directions, while keys are added and removed", () => {
-  fc.assert(
+test("cursors return the next existing key in both directions, while keys are added and removed", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
       const keys = new OrderedKeys<number>();
       const present = new Set<string>();

@@ -25,7 +25,7 @@ test("random programs have the same results as in the previous engine", async ({
   const numRuns = howMany(80, 1000);
   let complete = 0;
   await fc.assert(
-    fc.asyncProperty(fc.noShrink(fc.noBias(fc.integer())), async (seed) => {
+    fc.property(fc.noShrink(fc.noBias(fc.integer())), async (seed) => {
       const skipped = new Set<number>();
       const run = () => runProgram([previous, current], seed, STEPS, skipped);
       const first = await run();

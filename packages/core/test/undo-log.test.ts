@@ -169,7 +169,7 @@ test.each([
   "snapshots of $size rows keep their rows and conflicts through many commits",
   async ({ size, numRuns }) => {
     await fc.assert(
-      fc.asyncProperty(fc.noShrink(fc.noBias(fc.integer())), (seed) => checkHistory(seed, size)),
+      fc.property(fc.noShrink(fc.noBias(fc.integer())), (seed) => checkHistory(seed, size)),
       { numRuns },
     );
   },

@@ -132,7 +132,7 @@ function* ordersOf(committed: Committed): Generator<Step[][]> {
 }
 
 test("transactions that commit on a table with a unique index have a serial order", async () => {
-  const property = fc.asyncProperty(fc.noShrink(fc.noBias(fc.integer())), async (seed) => {
+  const property = fc.property(fc.noShrink(fc.noBias(fc.integer())), async (seed) => {
     const { committed, final } = await runConcurrently(new Random(seed));
     for (const order of ordersOf(committed)) if (await isReproduced(order, final)) return;
     expect.fail(

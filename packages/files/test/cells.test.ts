@@ -72,7 +72,7 @@ function exactly(text: string): readonly [string, number] | undefined {
 
 test("a cell is a number only if it has a usual number format and its digits round-trip", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.oneof(numbers, digits), { minLength: 1, maxLength: 3 }), async (column) => {
+    fc.property(fc.array(fc.oneof(numbers, digits), { minLength: 1, maxLength: 3 }), async (column) => {
       const { schema, rows } = await csv(`c,d\n${column.map((cell) => `"${cell}",x\n`).join("")}`);
       const found = rows.map(([value]) => toText(value!));
       if (schema.startsWith("c: utf8")) expect(found).toEqual(column);
@@ -92,7 +92,7 @@ test("a cell is a number only if it has a usual number format and its digits rou
 
 test("arbitrary text becomes a value of the inferred type or stays unchanged", async () => {
   await fc.assert(
-    fc.asyncProperty(cells, async (cell) => {
+    fc.property(cells, async (cell) => {
       const { schema, rows } = await csv(`c,d\n"${cell}",x\n`);
       const [[value]] = rows as [[string]];
       if (schema.startsWith("c: utf8")) expect(value).toBe(cell);
@@ -108,8 +108,8 @@ test("arbitrary text becomes a value of the inferred type or stays unchanged", a
   );
 });
 
-test("the fast and slow paths infer the same types for a cell", () => {
-  fc.assert(
+test("the fast and slow paths infer the same types for a cell", async () => {
+  await fc.assert(
     fc.property(cells, (cell) => {
       const bytes = Buffer.from(`  ${cell}  `);
       const quick = quickTypes(bytes, 2, bytes.length - 2);
@@ -124,8 +124,8 @@ const TYPES =
     " ",
   );
 
-test("the fast and slow paths convert a cell to the same value, or both reject it", () => {
-  fc.assert(
+test("the fast and slow paths convert a cell to the same value, or both reject it", async () => {
+  await fc.assert(
     fc.property(cells, fc.constantFrom(...TYPES), (cell, type) => {
       const [field] = parseSchema(`c: ${type}`).fields;
       const column = newColumn({ field: field!, at: 0, format: {} }, 1);

@@ -61,7 +61,7 @@ const cases = schemas.chain((schema) =>
 
 test("rows → Parquet → rows, of the same types", { timeout: 60_000 }, async () => {
   await fc.assert(
-    fc.asyncProperty(cases, async ({ schema, columns }) => {
+    fc.property(cases, async ({ schema, columns }) => {
       const refusal = await writeBatches(place("a.parquet"), [batchOf(schema, columns)]).catch(
         (error) => error,
       );

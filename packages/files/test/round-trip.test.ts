@@ -44,8 +44,8 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-test("the text of a schema is read back as the same schema", () => {
-  fc.assert(
+test("the text of a schema is read back as the same schema", async () => {
+  await fc.assert(
     fc.property(schemas, (schema) => {
       const again = parseSchema(schemaText(schema));
       expect(schemaText(again)).toBe(schemaText(schema));
@@ -56,8 +56,8 @@ test("the text of a schema is read back as the same schema", () => {
   );
 });
 
-test("rows → Arrow → rows", () => {
-  fc.assert(
+test("rows → Arrow → rows", async () => {
+  await fc.assert(
     fc.property(cases, ({ schema, columns }) => {
       expect(columnsIn([batchOf(schema, columns)], schema)).toEqual(columns);
     }),
@@ -65,8 +65,8 @@ test("rows → Arrow → rows", () => {
   );
 });
 
-test("rows → Arrow → IPC → rows, sliced too", () => {
-  fc.assert(
+test("rows → Arrow → IPC → rows, sliced too", async () => {
+  await fc.assert(
     fc.property(cases, fc.nat(12), ({ schema, columns }, from) => {
       const writer = new RecordBatchStreamWriter();
       writer.write(batchOf(schema, columns));
@@ -81,7 +81,7 @@ test("rows → Arrow → IPC → rows, sliced too", () => {
 
 test("rows → CSV → rows", async () => {
   await fc.assert(
-    fc.asyncProperty(cases, fc.integer({ min: 1, max: 20 }), async ({ schema, columns }, rowsPerBatch) => {
+    fc.property(cases, fc.integer({ min: 1, max: 20 }), async ({ schema, columns }, rowsPerBatch) => {
       const batch = batchOf(schema, columns);
       const text = [csvHeader(schema), ...csvRows(batch)];
       const read = await all(readCsv(bytes(...text), "test.csv", { schema, rowsPerBatch }));
@@ -98,7 +98,7 @@ test("JSON keeps the sign of zero", () => {
 
 test("rows → JSON lines → rows", async () => {
   await fc.assert(
-    fc.asyncProperty(cases, async ({ schema, columns }) => {
+    fc.property(cases, async ({ schema, columns }) => {
       const lines = [...jsonLines(batchOf(schema, columns))];
       const read = await all(readJson(bytes(...lines), "test.jsonl", { schema }));
       expect(columnsIn(read, schema)).toEqual(columns);

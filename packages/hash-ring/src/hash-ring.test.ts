@@ -5,8 +5,8 @@ import { nodes, token } from "../test/arbitraries.ts";
 import { LinearRing } from "../test/linear-ring.ts";
 import { HashRing } from "./hash-ring.ts";
 
-test("the owner of a token matches a linear scan", () => {
-  fc.assert(
+test("the owner of a token matches a linear scan", async () => {
+  await fc.assert(
     fc.property(nodes, fc.array(token, { minLength: 1, maxLength: 20 }), (some, tokens) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
       const oracle = new LinearRing(some, 8);
@@ -17,8 +17,8 @@ test("the owner of a token matches a linear scan", () => {
   );
 });
 
-test("HR-1: the order in which nodes are given does not matter", () => {
-  fc.assert(
+test("HR-1: the order in which nodes are given does not matter", async () => {
+  await fc.assert(
     fc.property(nodes, (some) => {
       const ring = new HashRing(some, { virtualNodes: 16 });
       const reversed = new HashRing([...some].reverse(), { virtualNodes: 16 });

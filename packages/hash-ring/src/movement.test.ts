@@ -22,8 +22,8 @@ const change = fc.tuple(nodes, nodes, fc.nat(), fc.nat()).map(([old, next, pickO
   return { before, after };
 });
 
-test("HR-8: the steps lead to the new placement, and no shard is ever short of replicas", () => {
-  fc.assert(
+test("HR-8: the steps lead to the new placement, and no shard is ever short of replicas", async () => {
+  await fc.assert(
     fc.property(change, ({ before, after }) => {
       const plan = new Map(planMovement(before, after).map((movement) => [movement.shard, movement]));
       for (const [shard, old] of before.entries()) {

@@ -33,9 +33,9 @@ function expectPlaced(ring: HashRing, placement: Placement, replicas: number): v
   }
 }
 
-test("HR-3, HR-6: replicas are separated and quotas are met, initially and after a series of changes", () => {
+test("HR-3, HR-6: replicas are separated and quotas are met, initially and after a series of changes", async () => {
   const shardCount = fc.constantFrom(1, 7, 16, 64, 100);
-  fc.assert(
+  await fc.assert(
     fc.property(
       shardCount,
       fc.array(nodes, { minLength: 1, maxLength: 4 }),
@@ -55,8 +55,8 @@ test("HR-3, HR-6: replicas are separated and quotas are met, initially and after
   );
 });
 
-test("nothing moves when nothing changes", () => {
-  fc.assert(
+test("nothing moves when nothing changes", async () => {
+  await fc.assert(
     fc.property(nodes, fc.nat(), (some, pick) => {
       const options = { shardCount: 64, replicas: 1 + (pick % some.length) };
       const before = placeShards(ringOf(some), options);

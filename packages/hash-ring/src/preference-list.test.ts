@@ -9,8 +9,8 @@ import { LinearRing } from "../test/linear-ring.ts";
 import { HashRing } from "./hash-ring.ts";
 import { preferenceList } from "./preference-list.ts";
 
-test("the preference list matches a linear scan", () => {
-  fc.assert(
+test("the preference list matches a linear scan", async () => {
+  await fc.assert(
     fc.property(nodes, token, (some, at) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
       const oracle = new LinearRing(some, 8);
@@ -21,8 +21,8 @@ test("the preference list matches a linear scan", () => {
   );
 });
 
-test("HR-3: nodes are distinct, and so are zones when there are as many zones as replicas", () => {
-  fc.assert(
+test("HR-3: nodes are distinct, and so are zones when there are as many zones as replicas", async () => {
+  await fc.assert(
     fc.property(nodes, token, (some, at) => {
       const zoneOf = new Map(some.map(({ id, zone }) => [id, zone ?? `alone ${id}`]));
       const zones = new Set(zoneOf.values()).size;
@@ -35,8 +35,8 @@ test("HR-3: nodes are distinct, and so are zones when there are as many zones as
   );
 });
 
-test("the first node in the preference list owns the token", () => {
-  fc.assert(
+test("the first node in the preference list owns the token", async () => {
+  await fc.assert(
     fc.property(nodes, token, (some, at) => {
       const ring = new HashRing(some, { virtualNodes: 8 });
       expect(preferenceList(ring, at, 1)).toEqual([ring.ownerOf(at)]);

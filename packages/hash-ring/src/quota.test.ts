@@ -25,8 +25,8 @@ test("the only node of a zone holds a replica of every shard when there are two 
   ]);
 });
 
-test("HR-5: quotas add up, and none exceeds the number of shards", () => {
-  fc.assert(
+test("HR-5: quotas add up, and none exceeds the number of shards", async () => {
+  await fc.assert(
     fc.property(nodes, fc.integer({ min: 1, max: 4096 }), fc.nat(), (some, shardCount, pick) => {
       const replicas = 1 + (pick % some.length);
       const each = [...quotas(membersOf(some), shardCount, replicas).values()];

@@ -7,8 +7,8 @@ import { ShardMap, tokenOfShard } from "./shard.ts";
 const SLASH = 0x2f;
 const ascii = (text: string) => Uint8Array.from(text, (character) => character.charCodeAt(0));
 
-test("HR-4: the shard is the hash scaled to the number of shards", () => {
-  fc.assert(
+test("HR-4: the shard is the hash scaled to the number of shards", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.integer({ min: 1, max: 16_384 }), (key, shardCount) => {
       const shard = new ShardMap({ shardCount }).shardOf(key);
       const exact = (BigInt(hashBytes(key, HashSeed.key)) * BigInt(shardCount)) >> 32n;

@@ -11,8 +11,8 @@ import { ownedTokens, rangeMovements, tokenRanges } from "./token-range.ts";
 
 const ringOf = (some: readonly RingNode[]) => new HashRing(some, { virtualNodes: 8 });
 
-test("ranges cover the ring without gaps or overlaps, each with its owner", () => {
-  fc.assert(
+test("ranges cover the ring without gaps or overlaps, each with its owner", async () => {
+  await fc.assert(
     fc.property(nodes, (some) => {
       const ring = ringOf(some);
       let next = 0;
@@ -27,8 +27,8 @@ test("ranges cover the ring without gaps or overlaps, each with its owner", () =
   );
 });
 
-test("a token is in a movement if and only if its owner changes, and the movement names both owners", () => {
-  fc.assert(
+test("a token is in a movement if and only if its owner changes, and the movement names both owners", async () => {
+  await fc.assert(
     fc.property(nodes, nodes, fc.array(token), (before, after, tokens) => {
       const [old, next] = [ringOf(before), ringOf(after)];
       const movements = rangeMovements(old, next);
@@ -41,8 +41,8 @@ test("a token is in a movement if and only if its owner changes, and the movemen
   );
 });
 
-test("HR-2: when a node joins or leaves, ranges move only to or from that node", () => {
-  fc.assert(
+test("HR-2: when a node joins or leaves, ranges move only to or from that node", async () => {
+  await fc.assert(
     fc.property(nodes, (some) => {
       fc.pre(some.length > 1);
       const joining = some.at(-1)!.id;

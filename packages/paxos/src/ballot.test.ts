@@ -15,8 +15,8 @@ const anyBallot: fc.Arbitrary<Ballot> = fc.record({
   replica: fc.constantFrom(replicaId(1), replicaId(1, 2), replicaId(2)),
 });
 
-test("a replica id round-trips its node and incarnation", () => {
-  fc.assert(
+test("a replica id round-trips its node and incarnation", async () => {
+  await fc.assert(
     fc.property(anyReplica, (replica) => {
       expect(Number.isSafeInteger(replica)).toBe(true);
       expect(replicaId(nodeOf(replica), incarnationOf(replica))).toBe(replica);
@@ -36,8 +36,8 @@ test.each([
   expect(() => replicaId(node, life)).toThrow(RangeError);
 });
 
-test("ballots are totally ordered by round, priority, replica", () => {
-  fc.assert(
+test("ballots are totally ordered by round, priority, replica", async () => {
+  await fc.assert(
     fc.property(anyBallot, anyBallot, anyBallot, (a, b, c) => {
       expect(Math.sign(compareBallots(a, b))).toBe(-Math.sign(compareBallots(b, a)) + 0);
       expect(compareBallots(a, b) === 0).toBe(sameBallot(a, b));

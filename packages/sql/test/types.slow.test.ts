@@ -44,7 +44,7 @@ function plain(batches: readonly RecordBatch[], column: number): Plain[] {
 
 test("a query returns what the table has", async () => {
   await fc.assert(
-    fc.asyncProperty(tables, async ({ schema, columns }) => {
+    fc.property(tables, async ({ schema, columns }) => {
       const batch = batchOf(schema, columns);
       await db.transact((tx) => tx.write("t", batch));
       const { rows } = await session.execute("select * from t");

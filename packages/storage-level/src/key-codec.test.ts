@@ -12,16 +12,16 @@ const storeKey = fc.oneof(
 );
 const number = fc.oneof(fc.nat(3), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
 
-test("a key and a number round-trip through a segment key", () => {
-  fc.assert(
+test("a key and a number round-trip through a segment key", async () => {
+  await fc.assert(
     fc.property(storeKey, number, (key, n) => {
       expect(parseNumberedKey(segmentKey(key, n))).toEqual({ key, number: n });
     }),
   );
 });
 
-test("segments sort by UTF-8 key and then by number, so keys do not interleave", () => {
-  fc.assert(
+test("segments sort by UTF-8 key and then by number, so keys do not interleave", async () => {
+  await fc.assert(
     fc.property(storeKey, number, storeKey, number, (key, n, otherKey, m) => {
       const byKey = Buffer.compare(Buffer.from(key), Buffer.from(otherKey));
       const expected = byKey === 0 ? Math.sign(n - m) : byKey;

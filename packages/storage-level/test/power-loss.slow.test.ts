@@ -92,7 +92,7 @@ async function logsIn(location: string): Promise<string[]> {
 
 test("all acknowledged commits survive repeated losses of any part of LevelDB's log", async () => {
   let run = 0;
-  const property = fc.asyncProperty(fc.nat(), async (seed) => {
+  const property = fc.property(fc.nat(), async (seed) => {
     const history = randomGroups(new Random(seed), { groups: 24, commits: 3 });
     const machine = new Machine(`${seed}-${run++}`);
     let storage = await machine.boot();

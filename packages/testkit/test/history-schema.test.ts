@@ -34,7 +34,7 @@ describe("history.schema.json", () => {
     for (const line of lines) expect(isLine(JSON.parse(line)), line).toBe(true);
   });
 
-  it("agrees with the reader on operations with something wrong or left out", () => {
+  it("agrees with the reader on operations with something wrong or left out", async () => {
     const some = fc.constantFrom<unknown>(0, 1, -1, 1.5, "x", true, null, [], [1], {}, { prefix: "a" });
     const name = fc.constantFrom(
       "r",
@@ -69,7 +69,7 @@ describe("history.schema.json", () => {
       { requiredKeys: [] },
     );
     const seen = { accepted: 0, refused: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(operation, (value) => {
         const expected = isRead(value);
         seen[expected ? "accepted" : "refused"]++;

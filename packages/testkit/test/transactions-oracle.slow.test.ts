@@ -226,14 +226,14 @@ function sequential(history: readonly Operation[]): Operation[] {
 const RUNS = howMany(200, 2000);
 
 describe("lists, at random", () => {
-  const verdicts = (
+  const verdicts = async (
     model: Model,
     oracle: (history: readonly Operation[]) => boolean,
     outcomes: readonly OperationStatus[],
     staleness: readonly number[],
   ) => {
     const seen = { possible: 0, impossible: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(planned(outcomes, staleness), (plan) => {
         const history = sequential(weakHistory(plan));
         const expected = oracle(history);
@@ -246,23 +246,28 @@ describe("lists, at random", () => {
   };
   const mixed: readonly OperationStatus[] = ["ok", "ok", "ok", "unknown", "fail"];
 
-  it("agrees on serializability", () => {
-    verdicts("serializable", (history) => hasSerialOrder(history, noOrder), mixed, [0, 0, 1, 2, 3]);
+  it("agrees on serializability", async () => {
+    await verdicts("serializable", (history) => hasSerialOrder(history, noOrder), mixed, [0, 0, 1, 2, 3]);
   });
-  it("agrees on strict serializability", () => {
-    verdicts("strict-serializable", (history) => hasSerialOrder(history, realTime), mixed, [0, 0, 0, 0, 1]);
+  it("agrees on strict serializability", async () => {
+    await verdicts(
+      "strict-serializable",
+      (history) => hasSerialOrder(history, realTime),
+      mixed,
+      [0, 0, 0, 0, 1],
+    );
   });
-  it("agrees on serializability with sessions", () => {
-    verdicts(
+  it("agrees on serializability with sessions", async () => {
+    await verdicts(
       "strong-session-serializable",
       (history) => hasSerialOrder(history, sessions),
       mixed,
       [0, 0, 1, 2, 3],
     );
   });
-  it("is right about snapshot isolation, and misses nothing when a last read shows all appends", () => {
+  it("is right about snapshot isolation, and misses nothing when a last read shows all appends", async () => {
     const seen = { possible: 0, impossible: 0, missed: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(planned(["ok"], [0, 0, 1]), (plan) => {
         const history = weakHistory(plan);
         const isPossible = hasSnapshotInterleaving(history);

@@ -69,9 +69,14 @@ const plans = (steps: readonly Step[]): fc.Arbitrary<Planned[]> =>
  * The share of the histories without a serial order that the checker finds. It must not report a history that
  * has one.
  */
-function shareFound(kind: "list" | "register", steps: readonly Step[], model: Model, before: Before): number {
+async function shareFound(
+  kind: "list" | "register",
+  steps: readonly Step[],
+  model: Model,
+  before: Before,
+): Promise<number> {
   const seen = { impossible: 0, found: 0, possible: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(plans(steps), (plan) => {
       const history = weakHistory(plan, kind);
       const result = checkTransactions(history, { model });
@@ -90,32 +95,36 @@ function shareFound(kind: "list" | "register", steps: readonly Step[], model: Mo
 }
 
 describe("histories whose version order is known in part", () => {
-  it("registers that are read before they are written: nearly all faults are found", () => {
-    expect(shareFound("register", ["r", "update"], "serializable", noOrder)).toBeGreaterThan(0.95);
-    expect(shareFound("register", ["r", "update"], "strict-serializable", realTime)).toBeGreaterThan(0.95);
-  });
-
-  it("registers with blind writes: most faults are found", () => {
-    expect(shareFound("register", ["r", "write", "update"], "serializable", noOrder)).toBeGreaterThan(0.6);
-    expect(shareFound("register", ["r", "write", "update"], "strict-serializable", realTime)).toBeGreaterThan(
-      0.6,
+  it("registers that are read before they are written: nearly all faults are found", async () => {
+    expect(await shareFound("register", ["r", "update"], "serializable", noOrder)).toBeGreaterThan(0.95);
+    expect(await shareFound("register", ["r", "update"], "strict-serializable", realTime)).toBeGreaterThan(
+      0.95,
     );
   });
 
-  it("registers with deletes and scans: some faults are found", () => {
+  it("registers with blind writes: most faults are found", async () => {
+    expect(await shareFound("register", ["r", "write", "update"], "serializable", noOrder)).toBeGreaterThan(
+      0.6,
+    );
     expect(
-      shareFound("register", ["r", "write", "delete", "scan"], "strict-serializable", realTime),
+      await shareFound("register", ["r", "write", "update"], "strict-serializable", realTime),
+    ).toBeGreaterThan(0.6);
+  });
+
+  it("registers with deletes and scans: some faults are found", async () => {
+    expect(
+      await shareFound("register", ["r", "write", "delete", "scan"], "strict-serializable", realTime),
     ).toBeGreaterThan(0.3);
   });
 
-  it("lists with scans: all faults are found", () => {
-    expect(shareFound("list", ["r", "write", "scan"], "serializable", noOrder)).toBe(1);
-    expect(shareFound("list", ["r", "write", "scan"], "strict-serializable", realTime)).toBe(1);
+  it("lists with scans: all faults are found", async () => {
+    expect(await shareFound("list", ["r", "write", "scan"], "serializable", noOrder)).toBe(1);
+    expect(await shareFound("list", ["r", "write", "scan"], "strict-serializable", realTime)).toBe(1);
   });
 
-  it("lists with deletes: some faults are found", () => {
+  it("lists with deletes: some faults are found", async () => {
     expect(
-      shareFound("list", ["r", "write", "delete", "scan"], "strict-serializable", realTime),
+      await shareFound("list", ["r", "write", "delete", "scan"], "strict-serializable", realTime),
     ).toBeGreaterThan(0.3);
   });
 });

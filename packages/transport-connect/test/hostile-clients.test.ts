@@ -144,24 +144,21 @@ describe("arbitrary bytes", () => {
   };
 
   test.each(Object.entries(paths))("%s responds to mutated requests with a status", async (method, bytes) => {
-    const property = fc.asyncProperty(
-      fc.oneof(mutated(bytes), fc.uint8Array({ maxLength: 80 })),
-      async (body) => {
-        const response = await fetch(`${cluster.url}/khonsu.client.v1.KhonsuService/${method}`, {
-          method: "POST",
-          headers: { "content-type": "application/proto" },
-          body: Uint8Array.from(body),
-        });
-        if (response.status === 200) {
-          await response.arrayBuffer();
-          return;
-        }
-        const { code, message } = (await response.json()) as { code: string; message: string };
-        // The library's own status for bytes that are not a message at all.
-        if (code === "internal") expect(message).toMatch(/^parse binary/);
-        else expect(["invalid_argument", "failed_precondition", "data_loss"]).toContain(code);
-      },
-    );
+    const property = fc.property(fc.oneof(mutated(bytes), fc.uint8Array({ maxLength: 80 })), async (body) => {
+      const response = await fetch(`${cluster.url}/khonsu.client.v1.KhonsuService/${method}`, {
+        method: "POST",
+        headers: { "content-type": "application/proto" },
+        body: Uint8Array.from(body),
+      });
+      if (response.status === 200) {
+        await response.arrayBuffer();
+        return;
+      }
+      const { code, message } = (await response.json()) as { code: string; message: string };
+      // The library's own status for bytes that are not a message at all.
+      if (code === "internal") expect(message).toMatch(/^parse binary/);
+      else expect(["invalid_argument", "failed_precondition", "data_loss"]).toContain(code);
+    });
     await fc.assert(property, { numRuns: howMany(20, 300) });
     await assertWhole();
   });
@@ -177,7 +174,7 @@ describe("arbitrary bytes", () => {
         .tuple(mutated(readOf("q")), fc.nat({ max: 4 }))
         .map(([request, shard]) => ({ case: "shard" as const, value: { shard, request, patienceMs: 50 } })),
     );
-    const property = fc.asyncProperty(fc.array(request, { minLength: 1, maxLength: 20 }), async (all) => {
+    const property = fc.property(fc.array(request, { minLength: 1, maxLength: 20 }), async (all) => {
       const questions = all.map((each, number) => ({ number, question: each }));
       const replies: Reply[] = [];
       for await (const frame of client.exchange({ questions })) replies.push(...frame.replies);
@@ -201,7 +198,7 @@ describe("arbitrary bytes", () => {
       $typeName: "khonsu.client.v1.ExchangeRequest",
       questions: [],
     });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.constantFrom(
         "application/connect+proto",
         "application/grpc",

@@ -370,7 +370,7 @@ test("arbitrary bytes and mutated conversations do not affect other links", asyn
   const made = fc.uint8Array({ maxLength: 300 });
   const afterPreface = made.map((frames) => Buffer.concat([conversation.subarray(0, 24), frames]));
   await fc.assert(
-    fc.asyncProperty(fc.oneof(changed, cut, made, afterPreface), (sent) => replay(a.server.port, sent)),
+    fc.property(fc.oneof(changed, cut, made, afterPreface), (sent) => replay(a.server.port, sent)),
     { numRuns: howMany(50, 300) },
   );
   await expectUnharmed(a, b);

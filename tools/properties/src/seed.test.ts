@@ -16,8 +16,8 @@ test.each(["", "-1", "1.5", "0x10", "1e3", "seed", String(2 ** 31)])("%j is not 
   expect(() => seedFrom(text, never)).toThrow(RangeError);
 });
 
-test("derived seeds are valid, and differ from their neighbours", () => {
-  fc.assert(
+test("derived seeds are valid, and differ from their neighbours", async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(1000), (base, index) => {
       const seed = derivedSeed(base, index);
       expect(seedFrom(String(seed), never)).toBe(seed);

@@ -38,8 +38,8 @@ function refusalOf(state: DirectoryState | undefined, command: DirectoryCommand)
 describe("for any sequence of directory commands", () => {
   const numRuns = howMany(30, 100);
 
-  test("PL-3: each change increments the version, and the state round-trips through its encoding", () => {
-    fc.assert(
+  test("PL-3: each change increments the version, and the state round-trips through its encoding", async () => {
+    await fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { before, command, after: state, outcome } of history(from, list)) {
           expect(state.version - before.version).toBe(state === before ? 0 : 1);
@@ -56,8 +56,8 @@ describe("for any sequence of directory commands", () => {
     );
   });
 
-  test("PL-5: a group with an intact majority keeps it before, during and after a move", () => {
-    fc.assert(
+  test("PL-5: a group with an intact majority keeps it before, during and after a move", async () => {
+    await fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { before, after: state } of history(from, list)) {
           for (const record of state.groups.values()) {
@@ -71,8 +71,8 @@ describe("for any sequence of directory commands", () => {
     );
   });
 
-  test("PL-7: a replica identity is assigned once and never reused", () => {
-    fc.assert(
+  test("PL-7: a replica identity is assigned once and never reused", async () => {
+    await fc.assert(
       fc.property(start, intentions, (from, list) => {
         const gone = new Set<string>();
         const nameOf = (group: number, { node, incarnation }: { node: number; incarnation: number }) =>
@@ -96,9 +96,9 @@ describe("for any sequence of directory commands", () => {
     );
   });
 
-  test("repeating an applied command changes nothing or is rejected", () => {
+  test("repeating an applied command changes nothing or is rejected", async () => {
     const repeatable = new Set(["admit", "update", "remove", "retire", "setReplicas"]);
-    fc.assert(
+    await fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { command, after: state, outcome } of history(from, list)) {
           if (outcome.kind === "refused" || !repeatable.has(command.kind)) continue;
@@ -112,8 +112,8 @@ describe("for any sequence of directory commands", () => {
     );
   });
 
-  test("a member with a replica is never gone", () => {
-    fc.assert(
+  test("a member with a replica is never gone", async () => {
+    await fc.assert(
       fc.property(start, intentions, (from, list) => {
         for (const { after: state } of history(from, list)) {
           for (const record of state.groups.values()) {
@@ -295,11 +295,11 @@ describe("the directory", () => {
     );
   });
 
-  test("reports all corrupt command bytes with the same error", () => {
+  test("reports all corrupt command bytes with the same error", async () => {
     const bytes = encodeDirectoryCommand(
       commandFor(three, { kind: "beginMove", node: 1, group: 0, which: 0, hasAdd: true, hasRemove: true }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, value) => {
         const damaged = bytes.slice();
         damaged[at] = value;

@@ -131,20 +131,20 @@ const response: fc.Arbitrary<DirectoryResponse> = fc.oneof(
   }),
 );
 
-test("requests and responses round-trip", () => {
-  fc.assert(
+test("requests and responses round-trip", async () => {
+  await fc.assert(
     fc.property(request, (each) => {
       expect(decodeRequest(encodeRequest(each))).toEqual(each);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(response, (each) => {
       expect(decodeResponse(encodeResponse(each))).toEqual(each);
     }),
   );
 });
 
-test("corrupt and random bytes give the one malformed error or a valid request", () => {
+test("corrupt and random bytes give the one malformed error or a valid request", async () => {
   const malformed = expect.objectContaining({ code: "KHONSU_DIRECTORY_MALFORMED" });
   const holds = (bytes: Uint8Array) => {
     for (const decode of [decodeRequest, decodeResponse]) {
@@ -155,13 +155,13 @@ test("corrupt and random bytes give the one malformed error or a valid request",
       }
     }
   };
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), holds));
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), holds));
   const damaged = fc.tuple(
     fc.oneof(request.map(encodeRequest), response.map(encodeResponse)),
     fc.nat(),
     fc.nat(255),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(damaged, ([bytes, at, value]) => {
       const copy = bytes.slice();
       if (copy.length > 0) copy[at % copy.length] = value;
@@ -172,12 +172,12 @@ test("corrupt and random bytes give the one malformed error or a valid request",
   expect(() => decodeRequest(new Uint8Array())).toThrow(malformed);
 });
 
-test("requests and responses are encoded exactly as protobuf's runtime encodes them", () => {
+test("requests and responses are encoded exactly as protobuf's runtime encodes them", async () => {
   const property = fc.property(request, response, (sent, received) => {
     expect(encodeRequest(sent)).toEqual(rewritten("directory.v1.Request", encodeRequest(sent)));
     expect(encodeResponse(received)).toEqual(rewritten("directory.v1.Response", encodeResponse(received)));
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test.each([-1, 2.5, 2 ** 32, Number.NaN])(

@@ -27,13 +27,13 @@ describe("a key map", () => {
     `);
   });
 
-  test("PL-1: the shard of a key of any length is that of its UTF-8 encoding", () => {
+  test("PL-1: the shard of a key of any length is that of its UTF-8 encoding", async () => {
     const map = new KeyMap({ shardCount: 256 });
     const bytes = new ShardMap({ shardCount: 256 });
     const ofAnyLength = fc
       .tuple(fc.string({ unit: "binary" }), fc.nat({ max: 60 }))
       .map(([text, n]) => text.repeat(n));
-    fc.assert(
+    await fc.assert(
       fc.property(ofAnyLength, (each) => {
         expect(map.shardOf(each)).toBe(bytes.shardOf(new TextEncoder().encode(each)));
       }),
@@ -54,13 +54,13 @@ describe("a key map", () => {
     expect(map.shardsOf({ low: "account/a", high: undefined, isHighIncluded: false })).toHaveLength(256);
   });
 
-  test("PL-2: every key of a range is in a shard that the scan reads", () => {
+  test("PL-2: every key of a range is in a shard that the scan reads", async () => {
     const maps = [
       new KeyMap({ shardCount: 64 }),
       new KeyMap({ shardCount: 64, delimiter: "/" }),
       new KeyMap({ shardCount: 1, delimiter: "." }),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...maps),
         key,

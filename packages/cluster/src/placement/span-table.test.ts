@@ -20,8 +20,8 @@ const migrations: fc.Arbitrary<KeyMigration[]> = fc
   .array(fc.record({ spans, target: fc.nat({ max: 5 }) }), { maxLength: 6 })
   .map((items) => items.map((item, index) => ({ ...item, number: index + 1, source: 9 })));
 
-test("the last migration of a hash determines its owner, and spans agree with single hashes", () => {
-  fc.assert(
+test("the last migration of a hash determines its owner, and spans agree with single hashes", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 5 }), migrations, spans, (shardCount, all, asked) => {
       const table = new SpanTable({ shardCount, migrations: all });
       const owners = table.ownersOf(asked);

@@ -11,8 +11,8 @@ import { WireWriter } from "./wire-writer.ts";
 const EDGES = [0, 1, 127, 128, 2 ** 28 - 1, 2 ** 28, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1];
 const integer = fc.oneof(fc.constantFrom(...EDGES), fc.maxSafeNat());
 
-test("integers", () => {
-  fc.assert(
+test("integers", async () => {
+  await fc.assert(
     fc.property(integer, fc.integer({ min: 1, max: 100_000 }), (value, field) => {
       const writer = new WireWriter(1);
       writer.uintItem(value);
@@ -36,9 +36,9 @@ test("integers", () => {
   );
 });
 
-test("a nested message is correct however much room was reserved for its length", () => {
+test("a nested message is correct however much room was reserved for its length", async () => {
   const size = fc.oneof(fc.nat(300), fc.constantFrom(127, 128, 16_383, 16_384, 40_000));
-  fc.assert(
+  await fc.assert(
     fc.property(size, size, fc.nat(40), (length, lengthMax, before) => {
       const writer = new WireWriter(1);
       writer.bytes(1, new Uint8Array(before).fill(1));

@@ -298,7 +298,7 @@ function rowsAt(commits: readonly Committed[], timestamp: number): Rows {
   return Object.fromEntries(rows);
 }
 
-test("TX-39: prepared rows are visible from their commit timestamp on, whatever was committed meanwhile", () => {
+test("TX-39: prepared rows are visible from their commit timestamp on, whatever was committed meanwhile", async () => {
   let late = 0;
   const property = fc.property(fc.array(step, { minLength: 10, maxLength: 25 }), (steps) => {
     const table = new Table();
@@ -357,7 +357,7 @@ test("TX-39: prepared rows are visible from their commit timestamp on, whatever 
       }
     }
   });
-  fc.assert(property, { numRuns: howMany(40, 3000) });
+  await fc.assert(property, { numRuns: howMany(40, 3000) });
   expect(late).toBeGreaterThan(3);
 });
 

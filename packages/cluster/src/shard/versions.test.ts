@@ -18,7 +18,7 @@ const step = fc.record({
   lag: fc.nat(3),
 });
 
-test("newerIn names the same key as a search of the range, whatever a replica has received or purged", () => {
+test("newerIn names the same key as a search of the range, whatever a replica has received or purged", async () => {
   const property = fc.property(fc.array(step, { size: "medium" }), range, (steps, range) => {
     const versions = new Versions(at(0));
     for (const [i, { kind, key, lag }] of steps.entries()) {
@@ -39,7 +39,7 @@ test("newerIn names the same key as a search of the range, whatever a replica ha
       expect(versions.newerIn(range, at(snapshot))?.key).toBe(newer?.key);
     }
   });
-  fc.assert(property, { numRuns: howMany(300, 10_000) });
+  await fc.assert(property, { numRuns: howMany(300, 10_000) });
 });
 
 test("newerIn examines about as many keys as have changed, however many the range has", () => {

@@ -38,10 +38,10 @@ test("a restored shard has the same state, including prepared transactions", () 
   expect(Buffer.concat(bytesOf(restored))).toEqual(Buffer.concat(chunks));
 });
 
-test("the bytes of a checkpoint may be split anywhere", () => {
+test("the bytes of a checkpoint may be split anywhere", async () => {
   const machine = sample();
   const whole = Buffer.concat(bytesOf(machine));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 }), (sizes) => {
       const chunks: Uint8Array[] = [];
       for (let at = 0, i = 0; at < whole.length; i++) {

@@ -12,8 +12,8 @@ import { assertAddressed, decodeCommand, encodeCommand } from "./command-codec.t
 
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 
-test("every command round-trips with the same bytes", () => {
-  fc.assert(
+test("every command round-trips with the same bytes", async () => {
+  await fc.assert(
     fc.property(command, (before) => {
       const bytes = encodeCommand(before);
       const after = decodeCommand(bytes);
@@ -24,7 +24,7 @@ test("every command round-trips with the same bytes", () => {
   );
 });
 
-test("corrupt and random bytes give a coded error or a well-formed command", () => {
+test("corrupt and random bytes give a coded error or a well-formed command", async () => {
   const damaged = fc
     .tuple(command, fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 3 }), fc.nat())
     .map(([each, changes, cut]) => {
@@ -33,7 +33,7 @@ test("corrupt and random bytes give a coded error or a well-formed command", () 
       return bytes.subarray(0, bytes.length - (cut % 4 === 0 ? cut % (bytes.length + 1) : 0));
     });
   const codes = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 60 })), (bytes) => {
       try {
         const decoded = decodeCommand(bytes);

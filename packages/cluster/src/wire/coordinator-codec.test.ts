@@ -12,44 +12,44 @@ import {
   encodeCoordinatorRequest,
 } from "./request-codec.ts";
 
-test("every request round-trips with the same bytes", () => {
+test("every request round-trips with the same bytes", async () => {
   const property = fc.property(coordinatorRequest, (before) => {
     const bytes = encodeCoordinatorRequest(before);
     const after = decodeCoordinatorRequest(bytes);
     expect(after).toEqual(before);
     expect(encodeCoordinatorRequest(after)).toEqual(bytes);
   });
-  fc.assert(property, { numRuns: howMany(30, 1000) });
+  await fc.assert(property, { numRuns: howMany(30, 1000) });
 });
 
-test("every result round-trips", () => {
+test("every result round-trips", async () => {
   const property = fc.property(commitResult, (before) => {
     expect(decodeCommitResult(encodeCommitResult(before))).toEqual(before);
   });
-  fc.assert(property, { numRuns: howMany(30, 1000) });
+  await fc.assert(property, { numRuns: howMany(30, 1000) });
 });
 
-test("the order in which participants are given does not affect the bytes", () => {
+test("the order in which participants are given does not affect the bytes", async () => {
   const property = fc.property(coordinatorRequest, (each) => {
     if (each.kind !== "commit") return;
     const reversed = { ...each, requests: new Map([...each.requests].reverse()) };
     expect(encodeCoordinatorRequest(reversed)).toEqual(encodeCoordinatorRequest(each));
   });
-  fc.assert(property, { numRuns: howMany(30, 100) });
+  await fc.assert(property, { numRuns: howMany(30, 100) });
 });
 
-test("corrupt and random bytes give the one malformed error or a well-formed message", () => {
+test("corrupt and random bytes give the one malformed error or a well-formed message", async () => {
   const noise = fc.uint8Array({ maxLength: 60 });
   const requests = fc
     .tuple(coordinatorRequest, damage)
     .map(([each, how]) => damaged(encodeCoordinatorRequest(each), how));
   expect(
-    assertNothingElse(fc.oneof(requests, noise), encodeCoordinatorRequest, decodeCoordinatorRequest),
+    await assertNothingElse(fc.oneof(requests, noise), encodeCoordinatorRequest, decodeCoordinatorRequest),
   ).toBeGreaterThan(0);
   const results = fc.tuple(commitResult, damage).map(([each, how]) => damaged(encodeCommitResult(each), how));
-  expect(assertNothingElse(fc.oneof(results, noise), encodeCommitResult, decodeCommitResult)).toBeGreaterThan(
-    0,
-  );
+  expect(
+    await assertNothingElse(fc.oneof(results, noise), encodeCommitResult, decodeCommitResult),
+  ).toBeGreaterThan(0);
 });
 
 const id = { birth: 1, random: 2, home: 3 };

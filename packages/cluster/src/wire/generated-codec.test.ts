@@ -20,17 +20,17 @@ import {
   encodeShardResponse,
 } from "./request-codec.ts";
 
-function assertCanonical<T>(
+async function assertCanonical<T>(
   type: string,
   messages: fc.Arbitrary<T>,
   encode: (message: T) => Uint8Array,
-): void {
+): Promise<void> {
   const property = fc.property(messages.map(encode), (bytes) => {
     expect(Buffer.from(rewritten(`shard.v1.${type}`, bytes)).toString("hex")).toBe(
       Buffer.from(bytes).toString("hex"),
     );
   });
-  fc.assert(property, { numRuns: howMany(200, 2000) });
+  await fc.assert(property, { numRuns: howMany(200, 2000) });
 }
 
 describe("protobuf's runtime reads the bytes, and writes the same", () => {

@@ -18,8 +18,8 @@ import {
 const at = (timestamp: number) => timestamp as CommitTimestamp;
 const MALFORMED = expect.objectContaining({ code: "KHONSU_REQUEST_MALFORMED" });
 
-test("a command for the log is passed on unchanged, in a separate buffer", () => {
-  fc.assert(
+test("a command for the log is passed on unchanged, in a separate buffer", async () => {
+  await fc.assert(
     fc.property(shardRequest, (request) => {
       if (request.kind !== "commit" || request.request.kind === "inquire") return;
       const bytes = encodeShardRequest(request);
@@ -33,39 +33,39 @@ test("a command for the log is passed on unchanged, in a separate buffer", () =>
   );
 });
 
-test("every request round-trips with the same bytes", () => {
+test("every request round-trips with the same bytes", async () => {
   const property = fc.property(shardRequest, (before) => {
     const bytes = encodeShardRequest(before);
     const after = decodeShardRequest(bytes);
     expect(after).toEqual(before);
     expect(encodeShardRequest(after)).toEqual(bytes);
   });
-  fc.assert(property, { numRuns: howMany(200, 2000) });
+  await fc.assert(property, { numRuns: howMany(200, 2000) });
 });
 
-test("every response round-trips with the same bytes", () => {
+test("every response round-trips with the same bytes", async () => {
   const property = fc.property(shardResponse, (before) => {
     const bytes = encodeShardResponse(before);
     const after = decodeShardResponse(bytes);
     expect(plain(after)).toEqual(plain(before));
     expect(encodeShardResponse(after)).toEqual(bytes);
   });
-  fc.assert(property, { numRuns: howMany(200, 2000) });
+  await fc.assert(property, { numRuns: howMany(200, 2000) });
 });
 
-test("corrupt and random bytes give the one malformed error or a well-formed message", () => {
+test("corrupt and random bytes give the one malformed error or a well-formed message", async () => {
   const noise = fc.uint8Array({ maxLength: 60 });
   const requests = fc
     .tuple(shardRequest, damage)
     .map(([each, how]) => damaged(encodeShardRequest(each), how));
   expect(
-    assertNothingElse(fc.oneof(requests, noise), encodeShardRequest, decodeShardRequest),
+    await assertNothingElse(fc.oneof(requests, noise), encodeShardRequest, decodeShardRequest),
   ).toBeGreaterThan(0);
   const responses = fc
     .tuple(shardResponse, damage)
     .map(([each, how]) => damaged(encodeShardResponse(each), how));
   expect(
-    assertNothingElse(fc.oneof(responses, noise), encodeShardResponse, decodeShardResponse),
+    await assertNothingElse(fc.oneof(responses, noise), encodeShardResponse, decodeShardResponse),
   ).toBeGreaterThan(0);
 });
 

@@ -114,13 +114,14 @@ test("random programs end as in the embedded store", async () => {
         method.endsWith("sert") ? [{ id, ...values }] : [id, values],
       );
     };
-  await inSession((store) =>
-    fc.assert(
-      fc.asyncProperty(fc.constantFrom(...Object.keys(STARTS)), programs, async (start, program) => {
-        const calls = program.map(callOf);
-        expect(await outcomeOf(store, start, calls)).toEqual(await outcomeOf(db as never, start, calls));
-      }),
-    ),
+  await inSession(
+    async (store) =>
+      await fc.assert(
+        fc.property(fc.constantFrom(...Object.keys(STARTS)), programs, async (start, program) => {
+          const calls = program.map(callOf);
+          expect(await outcomeOf(store, start, calls)).toEqual(await outcomeOf(db as never, start, calls));
+        }),
+      ),
   );
 });
 

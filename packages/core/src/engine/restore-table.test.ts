@@ -31,10 +31,10 @@ function restored(chunks: readonly TableChunk[], segmentRows: number): string {
   return `${Array.from(rows.rowIds(), (rowId) => [rowId, rows.cell(rowId, 0)])} then ${rows.nextRowId}`;
 }
 
-test("joined chunks give the same rows as the stored ones, with gaps, and over segments", () => {
+test("joined chunks give the same rows as the stored ones, with gaps, and over segments", async () => {
   const shape = fc.option(fc.tuple(fc.constantFrom(0, 1, 7, IDS_PER_CHUNK), fc.constantFrom(1, 3)));
   const shapes = fc.array(shape, { minLength: 2, maxLength: 10, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, fc.constantFrom(0, 5, 6 * IDS_PER_CHUNK + 1), (all, segmentRows) => {
       const chunks = all.flatMap((each, number) => (each === null ? [] : chunkOf(number, ...each)));
       expect(restored(joined(chunks), segmentRows)).toBe(restored(chunks, segmentRows));

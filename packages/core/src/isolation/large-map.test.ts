@@ -3,9 +3,9 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LargeMap } from "./large-map.ts";
 
-test("LargeMap behaves like a Map across its parts", () => {
+test("LargeMap behaves like a Map across its parts", async () => {
   const step = fc.record({ key: fc.nat(12), isDeletion: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
       const [large, plain] = [new LargeMap<number, object>(3), new Map<number, object>()];
       for (const each of steps) {

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { joinKey, splitKey } from "./composite-key.ts";
 
-test("a joined key is the length and the text of each part, whatever their sizes", () => {
+test("a joined key is the length and the text of each part, whatever their sizes", async () => {
   const part = fc.oneof(
     fc.integer(),
     fc.nat(120),
@@ -12,7 +12,7 @@ test("a joined key is the length and the text of each part, whatever their sizes
     fc.string({ maxLength: 70, size: "max" }),
     fc.string({ unit: "binary", maxLength: 3 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 4 }), (parts) => {
       const texts = parts.map(String);
       expect(joinKey(parts)).toBe(texts.map((text) => `${text.length}:${text}`).join(""));

@@ -24,8 +24,8 @@ const part = fc.oneof(
   fc.string({ unit: "binary", maxLength: 3 }),
 );
 
-test("a composite key, its text and the texts of its parts are one key with one hash", () => {
-  fc.assert(
+test("a composite key, its text and the texts of its parts are one key with one hash", async () => {
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 2, maxLength: 4 }), (parts) => {
       const text = joinKey(parts) as string;
       const forms = [compositeKeyOf(parts)!, text, compositeKeyOf(splitKey(text))!];

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeCursor, encodeCursor } from "./cursor.ts";
 
-test("a cursor is the JSON of its index and its entry, in base64url", () => {
+test("a cursor is the JSON of its index and its entry, in base64url", async () => {
   const value = fc.oneof(
     fc.integer(),
     fc.maxSafeNat(),
@@ -13,7 +13,7 @@ test("a cursor is the JSON of its index and its entry, in base64url", () => {
     fc.boolean(),
     fc.string(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: "grapheme" }),
       fc.array(fc.option(value), { maxLength: 3 }),

@@ -52,8 +52,8 @@ describe.each(TYPE_CASES)("concat of $name", ({ make }) => {
   });
 });
 
-test("concat keeps every row of random nested schemas and random slices", () => {
-  fc.assert(
+test("concat keeps every row of random nested schemas and random slices", async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
       const types = Array.from({ length: 1 + random.below(3) }, () => randomType(random, 3));

@@ -126,8 +126,8 @@ test("a slice of text encodes to the same bytes as with apache-arrow", () => {
   expect(Buffer.compare(writeFlatStream([batch])!, theirs)).toBe(0);
 });
 
-test("apache-arrow reads the same rows for any columns, nulls, slices and batch counts", () => {
-  fc.assert(
+test("apache-arrow reads the same rows for any columns, nulls, slices and batch counts", async () => {
+  await fc.assert(
     fc.property(seeds, fc.array(fc.nat(20), { minLength: 1, maxLength: 4 }), (seed, rows) => {
       const batches = batchesOf(new Random(seed), rows);
       const expected = batches.flatMap(tuplesOf);
@@ -182,8 +182,8 @@ describe("modified bytes with a recomputed checksum", () => {
     }
   };
 
-  test("are read or rejected exactly as by apache-arrow", () => {
-    fc.assert(
+  test("are read or rejected exactly as by apache-arrow", async () => {
+    await fc.assert(
       fc.property(
         seeds,
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }),

@@ -66,7 +66,7 @@ function assertUsable(bytes: Uint8Array): boolean {
 
 const change = fc.tuple(fc.nat(), fc.oneof(fc.nat({ max: 255 }), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)));
 
-test("modified bytes are rejected or decode to a usable batch", () => {
+test("modified bytes are rejected or decode to a usable batch", async () => {
   let refused = 0;
   let used = 0;
   const property = fc.property(
@@ -84,7 +84,7 @@ test("modified bytes are rejected or decode to a usable batch", () => {
       else refused++;
     },
   );
-  fc.assert(property, { numRuns: howMany(400, 3000) });
+  await fc.assert(property, { numRuns: howMany(400, 3000) });
   expect(refused).toBeGreaterThan(20);
   expect(used).toBeGreaterThan(20);
 });
@@ -110,10 +110,10 @@ test("every byte of a small stream, replaced with values typical of offsets and 
   }
 });
 
-test("truncated streams and random bytes are rejected or decode to a usable batch", () => {
+test("truncated streams and random bytes are rejected or decode to a usable batch", async () => {
   const bytes = encodeBatches([randomBatch(new Random(3))]);
   for (let length = 0; length < bytes.length; length++) assertUsable(bytes.subarray(0, length));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
       assertUsable(noise);
     }),

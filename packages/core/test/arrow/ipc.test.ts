@@ -58,8 +58,8 @@ describe.each(TYPE_CASES)("IPC of $name", ({ make }) => {
   });
 });
 
-test("random nested schemas and slices survive any number of round trips", () => {
-  fc.assert(
+test("random nested schemas and slices survive any number of round trips", async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
       const types = Array.from({ length: 1 + random.below(3) }, () => randomType(random, 3));
@@ -108,8 +108,8 @@ describe("damaged bytes", () => {
     }
   });
 
-  test("are rejected if parts are overwritten, moved, repeated or missing", () => {
-    fc.assert(
+  test("are rejected if parts are overwritten, moved, repeated or missing", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(bytes.length),
         fc.nat(bytes.length),
@@ -124,8 +124,8 @@ describe("damaged bytes", () => {
     );
   });
 
-  test("garbage is rejected", () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), isRefused));
+  test("garbage is rejected", async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), isRefused));
   });
 });
 

@@ -75,8 +75,8 @@ function withinPrecision(column: Data): Data {
   return column;
 }
 
-test.each(flatCases)("$name is read as a vector reads it, whole and sliced", ({ make }) => {
-  fc.assert(
+test.each(flatCases)("$name is read as a vector reads it, whole and sliced", async ({ make }) => {
+  await fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const random = new Random(seed);
       const type = make();
@@ -91,9 +91,9 @@ test.each(flatCases)("$name is read as a vector reads it, whole and sliced", ({ 
   );
 });
 
-test.each(flatCases)("$name is built from a vector's values and holds the same values", ({ make }) => {
+test.each(flatCases)("$name is built from a vector's values and holds the same values", async ({ make }) => {
   let made = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const random = new Random(seed);
       const type = make();
@@ -112,8 +112,8 @@ test.each(flatCases)("$name is built from a vector's values and holds the same v
   expect(made).toBeGreaterThan(0);
 });
 
-test.each(flatCases)("$name reads the same before and after its columns are made", ({ make }) => {
-  fc.assert(
+test.each(flatCases)("$name reads the same before and after its columns are made", async ({ make }) => {
+  await fc.assert(
     fc.property(seeds, fc.nat(20), (seed, rows) => {
       const type = make();
       const given = batchOfColumns([

@@ -68,8 +68,8 @@ function without(table: Rows, key: KeyValue): Rows {
   return table.apply([deletionOf(key)], [], "t");
 }
 
-test("any sequence of changes leaves each version equal to a Map model", () => {
-  fc.assert(
+test("any sequence of changes leaves each version equal to a Map model", async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
       const size = random.pick([0, 1, 7, 64, 300]);

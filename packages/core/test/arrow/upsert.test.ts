@@ -112,8 +112,8 @@ test.each(OTHER_CASES)("$name has no equality and cannot be a key", ({ make }) =
   );
 });
 
-test("any tree of appends and upserts leaves every version equal to the oracle", () => {
-  fc.assert(
+test("any tree of appends and upserts leaves every version equal to the oracle", async () => {
+  await fc.assert(
     fc.property(fc.noBias(fc.integer()), (seed) => {
       const random = new Random(seed);
       const keyType = random.pick(KEY_CASES).make();

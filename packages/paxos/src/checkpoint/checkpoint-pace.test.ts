@@ -58,9 +58,9 @@ test("while a checkpoint is being written, only the limits request another", () 
   expect([busy.isDue(true), busy.isDue(false)]).toEqual([false, true]);
 });
 
-test("the log retained below a checkpoint is bounded by its size and by the option, but has at least 1,024 entries", () => {
+test("the log retained below a checkpoint is bounded by its size and by the option, but has at least 1,024 entries", async () => {
   const size = fc.nat(3000);
-  fc.assert(
+  await fc.assert(
     fc.property(size, fc.nat(3000), fc.nat(200), fc.nat(1500), (last, retainEntries, bytes, trimmed) => {
       const log = new Log(NO_SLOT);
       for (let at = 1; at <= last; at++) {

@@ -164,8 +164,8 @@ const anyStep = fc.record({
   event: fc.nat(19),
 });
 
-test("PX-22 each follower receives every message in order, on time and within the limits", () => {
-  fc.assert(
+test("PX-22 each follower receives every message in order, on time and within the limits", async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 30, maxLength: 60 }), (steps) => {
       const leader = new Leader();
       const wanted: { what: string; at: number }[] = [];

@@ -39,11 +39,11 @@ function promise(fields: Partial<MessageOf<"promise">> = {}): MessageOf<"promise
   };
 }
 
-test("PX-6 the reported entry with the highest ballot is proposed, regardless of response order", () => {
+test("PX-6 the reported entry with the highest ballot is proposed, regardless of response order", async () => {
   const reports = fc.array(
     fc.record({ at: fc.integer({ min: 1, max: 6 }), round: fc.integer({ min: 1, max: 8 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(reports, reports, reports), (responses) => {
       const proposer = new Proposer(OWN, slot(1));
       const highest = new Map<number, number>();
@@ -134,11 +134,11 @@ function preparedManually(
   return definite > size / 2;
 }
 
-test("PX-14 an acceptor in doubt counts only if a reported ballot is as high as any it can have accepted", () => {
+test("PX-14 an acceptor in doubt counts only if a reported ballot is as high as any it can have accepted", async () => {
   const responses = fc.array(fc.record({ doubt: fc.boolean(), round: fc.integer({ min: 0, max: 4 }) }), {
     maxLength: 5,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(responses, fc.integer({ min: 1, max: 4 }), (list, bound) => {
       const proposer = new Proposer(OWN, slot(1));
       list.forEach(({ doubt, round }, i) => {

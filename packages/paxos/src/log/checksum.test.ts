@@ -12,16 +12,16 @@ test("CRC-32C matches the published vectors (RFC 3720, B.4)", () => {
   expect(crc32c(Buffer.from("123456789"))).toBe(0xe3069283);
 });
 
-test("CRC-32C computed incrementally over parts equals CRC-32C of the whole", () => {
-  fc.assert(
+test("CRC-32C computed incrementally over parts equals CRC-32C of the whole", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.uint8Array({ maxLength: 64 }), (a, b) => {
       expect(crc32c(b, crc32c(a))).toBe(crc32c(Uint8Array.from([...a, ...b])));
     }),
   );
 });
 
-test("CRC-32C of a long input at any offset equals the byte-by-byte result", () => {
-  fc.assert(
+test("CRC-32C of a long input at any offset equals the byte-by-byte result", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 90, maxLength: 300 }), fc.nat(17), (buffer, offset) => {
       const bytes = buffer.subarray(offset);
       expect(crc32c(bytes, 5)).toBe(bytes.reduce((sum, byte) => crc32c(Uint8Array.of(byte), sum), 5));
@@ -49,8 +49,8 @@ test("PX-13 a flipped bit, a different slot or a different proposer changes the 
   expect(entryChecksum({ kind: "noop" }, slot(5))).not.toBe(sum);
 });
 
-test("PX-13 the chain depends on all earlier entries and on their order", () => {
-  fc.assert(
+test("PX-13 the chain depends on all earlier entries and on their order", async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.nat(0xffffffff), { minLength: 2, maxLength: 20 }),
       fc.nat(),

@@ -23,43 +23,48 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant("trim" as const), through: fc.integer({ min: 0, max: 45 }) }),
 );
 
-test.each([0, 1000, 2 ** 40 - 20])("PX-9 above the trimmed index %i, the log behaves like a map", (base) => {
-  const shifted = (at: number) => slot(base + at);
-  fc.assert(
-    fc.property(fc.array(anyCommand, { maxLength: 60 }), (commands) => {
-      const log = new Log(shifted(0));
-      const oracle = new Map<number, Ballot>();
-      let trimmed = 0;
-      let last = 0;
-      for (const command of commands) {
-        if (command.kind === "trim") {
-          log.trim(shifted(command.through));
-          trimmed = Math.max(trimmed, command.through);
-          last = Math.max(last, trimmed);
-          for (const at of oracle.keys()) if (at <= trimmed) oracle.delete(at);
-        } else if (command.kind === "set" && command.at > trimmed) {
-          log.set(shifted(command.at), ballot(command.round), noOp(shifted(command.at)));
-          oracle.set(command.at, ballot(command.round));
-          last = Math.max(last, command.at);
-        } else if (command.kind === "chain" && command.at > trimmed)
-          log.setChain(shifted(command.at), command.at * 3);
-        expect([log.trimmed, log.last]).toEqual([base + trimmed, base + last]);
-        for (const at of [0, 10, 23, 30]) {
-          const next = Math.min(...[...oracle.keys()].filter((each) => each > at));
-          expect(log.filledAfter(shifted(at)) ?? Number.POSITIVE_INFINITY).toBe(base + next);
+test.each([0, 1000, 2 ** 40 - 20])(
+  "PX-9 above the trimmed index %i, the log behaves like a map",
+  async (base) => {
+    const shifted = (at: number) => slot(base + at);
+    await fc.assert(
+      fc.property(fc.array(anyCommand, { maxLength: 60 }), (commands) => {
+        const log = new Log(shifted(0));
+        const oracle = new Map<number, Ballot>();
+        let trimmed = 0;
+        let last = 0;
+        for (const command of commands) {
+          if (command.kind === "trim") {
+            log.trim(shifted(command.through));
+            trimmed = Math.max(trimmed, command.through);
+            last = Math.max(last, trimmed);
+            for (const at of oracle.keys()) if (at <= trimmed) oracle.delete(at);
+          } else if (command.kind === "set" && command.at > trimmed) {
+            log.set(shifted(command.at), ballot(command.round), noOp(shifted(command.at)));
+            oracle.set(command.at, ballot(command.round));
+            last = Math.max(last, command.at);
+          } else if (command.kind === "chain" && command.at > trimmed)
+            log.setChain(shifted(command.at), command.at * 3);
+          expect([log.trimmed, log.last]).toEqual([base + trimmed, base + last]);
+          for (const at of [0, 10, 23, 30]) {
+            const next = Math.min(...[...oracle.keys()].filter((each) => each > at));
+            expect(log.filledAfter(shifted(at)) ?? Number.POSITIVE_INFINITY).toBe(base + next);
+          }
+          for (let at = 1; at <= 45; at++) {
+            const expected = oracle.get(at);
+            expect(log.entryAt(shifted(at)) !== undefined).toBe(expected !== undefined);
+            const found = log.ballotAt(shifted(at));
+            expect(
+              found === undefined || expected === undefined
+                ? found === expected
+                : sameBallot(found, expected),
+            ).toBe(true);
+          }
         }
-        for (let at = 1; at <= 45; at++) {
-          const expected = oracle.get(at);
-          expect(log.entryAt(shifted(at)) !== undefined).toBe(expected !== undefined);
-          const found = log.ballotAt(shifted(at));
-          expect(
-            found === undefined || expected === undefined ? found === expected : sameBallot(found, expected),
-          ).toBe(true);
-        }
-      }
-    }),
-  );
-});
+      }),
+    );
+  },
+);
 
 test("the chain checksum at the trimmed index is kept, and earlier ones are discarded", () => {
   const log = new Log(NO_SLOT);

@@ -20,8 +20,8 @@ const anyChange: fc.Arbitrary<MembershipChange> = anyReplica.chain(({ life, node
   );
 });
 
-test("PX-11 PX-12 after any sequence of changes, quorums intersect, nodes are distinct, and removed replicas never return", () => {
-  fc.assert(
+test("PX-11 PX-12 after any sequence of changes, quorums intersect, nodes are distinct, and removed replicas never return", async () => {
+  await fc.assert(
     fc.property(fc.array(anyChange, { maxLength: 60 }), (changes) => {
       let configuration = THREE;
       const removed = new Set<number>();

@@ -79,8 +79,8 @@ test("PX-5 a quorum counts distinct voters of the configuration, not learners, n
   expect(isAcceptQuorum(members, new Set([...heard, replicaId(3)]))).toBe(true);
 });
 
-test("PX-8 the index reached by an accept quorum is the highest one that enough voters have reached", () => {
-  fc.assert(
+test("PX-8 the index reached by an accept quorum is the highest one that enough voters have reached", async () => {
+  await fc.assert(
     fc.property(
       fc
         .array(fc.nat(6), { minLength: 1, maxLength: 7 })

@@ -20,8 +20,8 @@ function contextOf(self: ReplicaId, leaseTicks: number, clockDriftMax: number): 
 
 const ballot = (node: number) => ({ round: node, priority: 0, replica: replicaId(node) });
 
-test("PX-18 with any clock drift within the bound, the leader's lease expires before its acceptor promises another ballot", () => {
-  fc.assert(
+test("PX-18 with any clock drift within the bound, the leader's lease expires before its acceptor promises another ballot", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 50 }),
       fc.double({ min: 0, max: 1, noNaN: true }),

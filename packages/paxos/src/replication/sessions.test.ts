@@ -38,8 +38,8 @@ const proposals = fc.array(
   },
 );
 
-test("PX-15 the session table agrees with a model that remembers everything, also after a checkpoint", () => {
-  fc.assert(
+test("PX-15 the session table agrees with a model that remembers everything, also after a checkpoint", async () => {
+  await fc.assert(
     fc.property(proposals, fc.nat(119), (list, checkpointDataAt) => {
       let sessions = new Sessions(8, 3);
       const oracle = new Oracle(8, 3);

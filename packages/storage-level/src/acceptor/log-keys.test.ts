@@ -6,8 +6,8 @@ import { integerIn, integersIn, LOG_TAG, logKeysOf, rangeOf } from "./log-keys.t
 const group = fc.string({ maxLength: 10 });
 const sequence = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
-test("write keys encode their sequence number, sort by it, and are within their group's range", () => {
-  fc.assert(
+test("write keys encode their sequence number, sort by it, and are within their group's range", async () => {
+  await fc.assert(
     fc.property(group, sequence, sequence, (name, a, b) => {
       const keyOf = logKeysOf(name);
       expect(integersIn(keyOf(a), 1)).toEqual([a]);
@@ -20,8 +20,8 @@ test("write keys encode their sequence number, sort by it, and are within their 
   );
 });
 
-test("keys of another group are outside the range", () => {
-  fc.assert(
+test("keys of another group are outside the range", async () => {
+  await fc.assert(
     fc.property(group, group, sequence, (name, other, at) => {
       fc.pre(name !== other);
       const { gte, lt } = rangeOf(LOG_TAG.log, name);

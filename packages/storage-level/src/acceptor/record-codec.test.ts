@@ -44,16 +44,16 @@ function throughBytes(records: readonly DurableRecord[]): DurableRecord[] {
   return unpackRecords(opened!.header, opened!.content);
 }
 
-test("many records in one header round-trip", () => {
-  fc.assert(
+test("many records in one header round-trip", async () => {
+  await fc.assert(
     fc.property(fc.array(record, { maxLength: 6 }), (records) => {
       expect(throughBytes(records)).toEqual(plain(records));
     }),
   );
 });
 
-test("a replica's streams round-trip, except for checkpoint data", () => {
-  fc.assert(
+test("a replica's streams round-trip, except for checkpoint data", async () => {
+  await fc.assert(
     fc.property(fc.nat(1000), (seed) => {
       for (const { records } of randomStream(seed, 20)) {
         const withoutBytes = records.map((each) =>
@@ -66,8 +66,8 @@ test("a replica's streams round-trip, except for checkpoint data", () => {
   );
 });
 
-test("AL-2: a record with a modified header is rejected, and one with modified content is read", () => {
-  fc.assert(
+test("AL-2: a record with a modified header is rejected, and one with modified content is read", async () => {
+  await fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 3 }), fc.nat(), (records, at) => {
       const packed = packRecords(records);
       const { value } = enveloped(KEY, packed);

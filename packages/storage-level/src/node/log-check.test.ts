@@ -34,7 +34,7 @@ const LENGTHS = [10, 100, 40_000, 0, 100_000, 20_000, 5, 7];
 test("a log written by LevelDB is not reported as damaged, even if truncated at any position", async () => {
   const { bytes } = await logOf(LENGTHS);
   expect(damageInLog(bytes)).toBeUndefined();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.byteLength), (length) => {
       expect(damageInLog(bytes.subarray(0, length))).toBeUndefined();
     }),
@@ -44,7 +44,7 @@ test("a log written by LevelDB is not reported as damaged, even if truncated at 
 test("a changed byte before the last record is damage, and one in the last record is a torn end", async () => {
   const { bytes, ends } = await logOf(LENGTHS);
   const lastBegins = ends.at(-2)!;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
       const changed = Buffer.from(bytes);
       changed[at]! ^= change;

@@ -20,9 +20,9 @@ function grow(appends: readonly Sized[]): { segments: Sized[]; rewritten: number
   return { segments, rewritten };
 }
 
-test("a key has at most seven segments per tier besides the sealed ones, for any appends", () => {
+test("a key has at most seven segments per tier besides the sealed ones, for any appends", async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 5 }), { maxLength: 400 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (magnitudes) => {
       const { segments } = grow(
         magnitudes.map((magnitude) => ({ rows: 8 ** magnitude - 1, bytes: 8 ** magnitude })),

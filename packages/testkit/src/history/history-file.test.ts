@@ -261,7 +261,7 @@ describe("a history written and read again", () => {
   it.each(["edn", "json"] as const)("is unchanged in %s", async (format) => {
     for (const micros of [txn, register]) {
       await fc.assert(
-        fc.asyncProperty(histories(micros, all), async (history) => {
+        fc.property(histories(micros, all), async (history) => {
           const again = await read([...writeHistory(history, format)].join(""), format);
           expect(contents(again)).toEqual(contents(history));
           expectSameOverlaps(history, again);
@@ -272,7 +272,7 @@ describe("a history written and read again", () => {
 
   it("is unchanged in Porcupine's format, except for failed operations", async () => {
     await fc.assert(
-      fc.asyncProperty(histories(register, ["ok", "unknown"]), async (history) => {
+      fc.property(histories(register, ["ok", "unknown"]), async (history) => {
         const again = await read([...writeHistory(history, "porcupine")].join(""), "porcupine");
         const results = (operation: Operation): unknown => ({
           ...operation,

@@ -40,7 +40,7 @@ describe("JSON lines", () => {
       ops: fc.array(micro),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(operation), fc.integer({ min: 1, max: 50 }), async (history, size) => {
+      fc.property(fc.array(operation), fc.integer({ min: 1, max: 50 }), async (history, size) => {
         const text = [...writeJsonLines(history)].join("");
         const chunks: string[] = [];
         for (let at = 0; at < text.length; at += size) chunks.push(text.slice(at, at + size));

@@ -4,8 +4,8 @@ import { BYTES_CODEC, TEXT_CODEC } from "./disk-codec.ts";
 import { Prng } from "./prng.ts";
 
 describe("disk codec", () => {
-  test("rot changes a value, a tear leaves a shorter prefix, and neither modifies the original", () => {
-    fc.assert(
+  test("rot changes a value, a tear leaves a shorter prefix, and neither modifies the original", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.string(), fc.uint8Array(), (seed, text, bytes) => {
         const prng = new Prng(seed);
         const original = bytes.slice();

@@ -18,8 +18,8 @@ function setup(seed: number, tearsBatches = true) {
 }
 
 describe("disk", () => {
-  test("a crash keeps all writes reported as synced, a prefix of the rest, and at most one torn record", () => {
-    fc.assert(
+  test("a crash keeps all writes reported as synced, a prefix of the rest, and at most one torn record", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 0, max: 3_000 }), (seed, crashUs) => {
         const { scheduler, disk, put } = setup(seed);
         let synced = 0;
@@ -47,8 +47,8 @@ describe("disk", () => {
     );
   });
 
-  test("batches are atomic unless the disk tears them", () => {
-    fc.assert(
+  test("batches are atomic unless the disk tears them", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const { disk, scheduler } = setup(seed, false);
         disk.write([...setup(0).put("a", "1"), ...setup(0).put("b", "2")], () => {});
@@ -95,8 +95,8 @@ describe("disk", () => {
     expect(disk.read("c")).toEqual({ kind: "value", value: "3" });
   });
 
-  test("writes after a failed write are never durable, not even after a crash", () => {
-    fc.assert(
+  test("writes after a failed write are never durable, not even after a crash", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const { scheduler, disk, put } = setup(seed);
         disk.failWrites("io-error");

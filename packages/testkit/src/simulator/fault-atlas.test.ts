@@ -4,8 +4,8 @@ import { FaultAtlas } from "./fault-atlas.ts";
 import { Prng } from "./prng.ts";
 
 describe("fault atlas", () => {
-  test("a majority of each item's copies stays intact, even with a wiped disk, and the choice is stable", () => {
-    fc.assert(
+  test("a majority of each item's copies stays intact, even with a wiped disk, and the choice is stable", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 1, max: 9 }), fc.boolean(), (seed, size, wipes) => {
         const nodes = Array.from({ length: size }, (_, index) => index + 1);
         const damagedMax = Math.floor((size - 1) / 2);

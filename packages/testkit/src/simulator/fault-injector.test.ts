@@ -96,8 +96,8 @@ describe("fault injector", () => {
     expect(system.injector.counts).toEqual({ transfer: 1 });
   });
 
-  test("damage stays within the atlas, whatever the plan: a majority of copies is intact at all times", () => {
-    fc.assert(
+  test("damage stays within the atlas, whatever the plan: a majority of copies is intact at all times", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const system = setup(seed);
         system.writeAll();
@@ -126,8 +126,8 @@ describe("fault injector", () => {
     );
   });
 
-  test("healing undoes all faults, and no further ones are injected", () => {
-    fc.assert(
+  test("healing undoes all faults, and no further ones are injected", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer({ min: 0, max: 1_000_000 }), (seed, healUs) => {
         const system = setup(seed);
         const events: FaultEvent[] = planFaults(new Prng(seed), {

@@ -5,8 +5,8 @@ import { Prng } from "./prng.ts";
 const draw = (prng: Prng, count: number): number[] => Array.from({ length: count }, () => prng.uint32());
 
 describe("prng", () => {
-  test("equal seeds give equal streams, and different seeds different ones", () => {
-    fc.assert(
+  test("equal seeds give equal streams, and different seeds different ones", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.integer(), (one, other) => {
         expect(draw(new Prng(one), 8)).toEqual(draw(new Prng(one), 8));
         if (one !== other) expect(draw(new Prng(one), 8)).not.toEqual(draw(new Prng(other), 8));
@@ -34,8 +34,8 @@ describe("prng", () => {
     expect(Math.abs(sum / 100_000 - 3)).toBeLessThan(0.1);
   });
 
-  test("a choice of weight zero is never made", () => {
-    fc.assert(
+  test("a choice of weight zero is never made", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const prng = new Prng(seed);
         for (let index = 0; index < 20; index += 1) {
@@ -52,8 +52,8 @@ describe("prng", () => {
     );
   });
 
-  test("a shuffle keeps the items", () => {
-    fc.assert(
+  test("a shuffle keeps the items", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.array(fc.integer()), (seed, items) => {
         const byValue = (a: number, b: number) => a - b;
         expect(new Prng(seed).shuffled(items).sort(byValue)).toEqual([...items].sort(byValue));

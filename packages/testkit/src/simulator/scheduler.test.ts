@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { Scheduler } from "./scheduler.ts";
 
 describe("scheduler", () => {
-  test("events run in the order of time, ties in the order of scheduling", () => {
-    fc.assert(
+  test("events run in the order of time, ties in the order of scheduling", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20), { maxLength: 200 }), (times) => {
         const scheduler = new Scheduler();
         const ran: { atUs: number; index: number }[] = [];

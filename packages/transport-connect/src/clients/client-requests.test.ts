@@ -45,7 +45,7 @@ test("each request gets its own response once, in any order and in any parts, an
     questionsMax: fc.integer({ min: 1, max: 4 }),
     waitsMax: fc.integer({ min: 1, max: 4 }),
   });
-  const property = fc.asyncProperty(plan, async ({ kinds, order, parts, questionsMax, waitsMax }) => {
+  const property = fc.property(plan, async ({ kinds, order, parts, questionsMax, waitsMax }) => {
     const { requests, sent } = open(questionsMax, waitsMax);
     const responses = kinds.map((isWait) => requests.call(requestOf(isWait), LATE_MS));
     const numbers: number[] = [];

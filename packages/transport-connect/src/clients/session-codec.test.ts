@@ -86,7 +86,7 @@ function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number }
   return items;
 }
 
-test("requests are encoded and decoded exactly like the generated code", () => {
+test("requests are encoded and decoded exactly like the generated code", async () => {
   const property = fc.property(fc.array(request, { maxLength: 10 }), (requests) => {
     const writer = new WireWriter();
     for (const each of requests) writeRequest(writer, each.number, { ...each, isWait: false, isSent: false });
@@ -97,10 +97,10 @@ test("requests are encoded and decoded exactly like the generated code", () => {
     expect(Buffer.from(writer.finish())).toEqual(Buffer.from(bytes));
     expect(readRequest(bytes)).toEqual(requests);
   });
-  fc.assert(property, { numRuns: howMany(50, 500) });
+  await fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
-test("a request in parts has the same bytes, and its body is not copied", () => {
+test("a request in parts has the same bytes, and its body is not copied", async () => {
   const property = fc.property(request, (each) => {
     fc.pre(each.body.length > 0);
     const parts = requestInParts(each.number, { ...each, isWait: false, isSent: false });
@@ -108,10 +108,10 @@ test("a request in parts has the same bytes, and its body is not copied", () => 
     expect(Buffer.concat(parts)).toEqual(Buffer.from(toBinary(SessionRequestSchema, message)));
     expect(parts).toContain(each.body);
   });
-  fc.assert(property, { numRuns: howMany(50, 500) });
+  await fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
-test("replies, the clock and leader hints are encoded and decoded exactly like the generated code", () => {
+test("replies, the clock and leader hints are encoded and decoded exactly like the generated code", async () => {
   const all = fc.record({
     replies: fc.array(reply, { maxLength: 10 }),
     clock: fc.option(fc.integer({ min: 1, max: 2 ** 53 - 1 }), { nil: undefined }),
@@ -132,7 +132,7 @@ test("replies, the clock and leader hints are encoded and decoded exactly like t
     expect(Buffer.from(encodeResponse(items))).toEqual(Buffer.from(bytes));
     expect(read(bytes)).toEqual(items);
   });
-  fc.assert(property, { numRuns: howMany(50, 500) });
+  await fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
 test("fields from a later version are skipped, whatever their type", () => {
@@ -180,7 +180,7 @@ test("an empty reply is reported as empty", () => {
   expect(read(bytes)).toEqual([{ kind: "empty", number: 5 }]);
 });
 
-test("arbitrary bytes are either decoded or rejected as malformed", () => {
+test("arbitrary bytes are either decoded or rejected as malformed", async () => {
   const property = fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
     for (const decode of [readRequest, read]) {
       try {
@@ -190,5 +190,5 @@ test("arbitrary bytes are either decoded or rejected as malformed", () => {
       }
     }
   });
-  fc.assert(property, { numRuns: howMany(200, 2000) });
+  await fc.assert(property, { numRuns: howMany(200, 2000) });
 });

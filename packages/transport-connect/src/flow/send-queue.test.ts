@@ -29,7 +29,7 @@ function open(frameBytes: number, keep?: (item: number) => number) {
   return { queue, messages, stream, endTurn, turns };
 }
 
-test("items added in one turn are sent at its end, in order, in as few bounded messages as possible", () => {
+test("items added in one turn are sent at its end, in order, in as few bounded messages as possible", async () => {
   const property = fc.property(
     fc.array(fc.array(fc.integer({ min: 1, max: 20 }), { maxLength: 20 }), { maxLength: 5 }),
     (batches) => {
@@ -51,7 +51,7 @@ test("items added in one turn are sent at its end, in order, in as few bounded m
       }
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("nothing is sent under backpressure, and queued bytes are counted", () => {

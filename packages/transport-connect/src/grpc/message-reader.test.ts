@@ -21,9 +21,9 @@ function read(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
   return messages;
 }
 
-test("the same messages are read however the bytes are split", () => {
+test("the same messages are read however the bytes are split", async () => {
   const messages = fc.array(fc.uint8Array({ maxLength: MAX }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(messages, fc.array(fc.nat()), (sent, cuts) => {
       expect(read(Buffer.concat(sent.map(prefixed)), cuts)).toEqual(sent);
     }),

@@ -13,18 +13,18 @@ import { TransportError } from "../errors.ts";
 import { decodeEnvelope, encodeEnvelope } from "./envelope-codec.ts";
 import { EnvelopeEncoder } from "./envelope-encoder.ts";
 
-test.each(KINDS)("%s round-trips", (kind) => {
-  fc.assert(
+test.each(KINDS)("%s round-trips", async (kind) => {
+  await fc.assert(
     fc.property(envelopeOf(kind), (sent) => {
       expect(decodeEnvelope(encodeEnvelope(sent))).toEqual(sent);
     }),
   );
 });
 
-test("the shared buffer yields the same bytes, also for a message to several replicas", () => {
+test("the shared buffer yields the same bytes, also for a message to several replicas", async () => {
   const encoder = new EnvelopeEncoder();
   const receivers = fc.array(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(envelope, receivers, (first, others) => {
       for (const to of [first.to, ...others]) {
         const sent = { ...first, to: to as ReplicaId };
@@ -59,8 +59,8 @@ function expectSame(theirs: unknown, ours: unknown): void {
   } else expect(theirs).toBe(ours);
 }
 
-test.each(KINDS)("%s: the generated code reads the same, and writes the same bytes", (kind) => {
-  fc.assert(
+test.each(KINDS)("%s: the generated code reads the same, and writes the same bytes", async (kind) => {
+  await fc.assert(
     fc.property(envelopeOf(kind), (sent) => {
       const bytes = encodeEnvelope(sent);
       const theirs = fromBinary(EnvelopeSchema, bytes);
@@ -73,8 +73,8 @@ test.each(KINDS)("%s: the generated code reads the same, and writes the same byt
   );
 });
 
-test("entry checksums are transmitted, so a command corrupted in transit is detected", () => {
-  fc.assert(
+test("entry checksums are transmitted, so a command corrupted in transit is detected", async () => {
+  await fc.assert(
     fc.property(envelopeOf("accept"), (sent) => {
       const { message } = decodeEnvelope(encodeEnvelope(sent));
       if (message.kind !== "accept") throw new Error("unreachable");
@@ -90,8 +90,8 @@ test("entry checksums are transmitted, so a command corrupted in transit is dete
   );
 });
 
-test("a decoded command retains only its own bytes", () => {
-  fc.assert(
+test("a decoded command retains only its own bytes", async () => {
+  await fc.assert(
     fc.property(envelopeOf("accept"), (sent) => {
       const batch = Buffer.concat([Buffer.alloc(1000), encodeEnvelope(sent)]);
       const { message } = decodeEnvelope(batch.subarray(1000));
@@ -113,18 +113,18 @@ function tryDecode(bytes: Uint8Array): void {
   }
 }
 
-test("arbitrary bytes decode to an envelope or are rejected as malformed", () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: howMany(200, 2000) });
+test("arbitrary bytes decode to an envelope or are rejected as malformed", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), tryDecode), { numRuns: howMany(200, 2000) });
 });
 
-test("mutated, truncated and extended bytes decode to an envelope or are rejected as malformed", () => {
+test("mutated, truncated and extended bytes decode to an envelope or are rejected as malformed", async () => {
   const change = fc.record({
     at: fc.nat(),
     to: fc.nat(255),
     cut: fc.nat(),
     more: fc.uint8Array({ maxLength: 9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(envelope, change, (sent, { at, cut, more, to }) => {
       const bytes = encodeEnvelope(sent);
       const changed = bytes.slice();

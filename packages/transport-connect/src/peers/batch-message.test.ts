@@ -12,8 +12,8 @@ const frames = fc.oneof(
   fc.integer({ min: 16_380, max: 16_390 }).map((length) => new Uint8Array(length).fill(7)),
 );
 
-test("a batch is the message that the generated code reads and writes", () => {
-  fc.assert(
+test("a batch is the message that the generated code reads and writes", async () => {
+  await fc.assert(
     fc.property(frames, (bytes) => {
       const message = sealed(bytes).subarray(PREFIX_BYTES);
       const { checksum, frames: read } = fromBinary(LinkRequestSchema, message);

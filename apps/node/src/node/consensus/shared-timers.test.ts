@@ -36,7 +36,7 @@ function manual() {
   return clock;
 }
 
-test("callbacks for the same grid point share one timer, and are not called before that point", () => {
+test("callbacks for the same grid point share one timer, and are not called before that point", async () => {
   const property = fc.property(
     fc.array(fc.integer({ min: 0, max: 49_000 }), { minLength: 1, maxLength: 20 }),
     (microseconds) => {
@@ -54,7 +54,7 @@ test("callbacks for the same grid point share one timer, and are not called befo
       expect(clock.scheduled).toBe(1);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("each callback runs once, in order, at most a millisecond early; a cancelled one does not run and leaves no timer", () => {

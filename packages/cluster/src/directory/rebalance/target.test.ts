@@ -44,11 +44,11 @@ test("a fourth node takes its share and nothing else moves, even if the target i
   expect(moves).toBe(24);
 });
 
-test("after any membership changes, the requested number of replicas settles on active members", () => {
+test("after any membership changes, the requested number of replicas settles on active members", async () => {
   const changes = fc
     .array(intention, { maxLength: 25 })
     .map((list) => list.filter(({ kind }) => !["beginMove", "endMove", "cancelMove", "wipe"].includes(kind)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(bootstrapped(3, 4), bootstrapped(5, 4)), changes, (start, list) => {
       let last = start;
       for (const { after } of history(start, list)) last = after;

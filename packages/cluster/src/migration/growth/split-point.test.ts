@@ -17,9 +17,9 @@ function versionsOf(sizes: ReadonlyMap<string, number>): Parameters<typeof split
   };
 }
 
-test("each side gets at least a fifth of the data, or there is no split", () => {
+test("each side gets at least a fifth of the data, or there is no split", async () => {
   const sizes = fc.dictionary(fc.string({ minLength: 1 }), fc.nat(10_000), { minKeys: 1, maxKeys: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (found) => {
       const map = new Map(Object.entries(found));
       const keys = new KeyMap({ shardCount: 1 });

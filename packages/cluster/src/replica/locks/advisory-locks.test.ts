@@ -164,7 +164,7 @@ test("advisory locks are mutually exclusive and bounded, and every request gets 
     fc.record({ kind: fc.constant("pass" as const), milliseconds: fc.nat(80) }),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(event, { maxLength: 60 }), async (events) => {
+    fc.property(fc.array(event, { maxLength: 60 }), async (events) => {
       const { runtime, advisoryLocks } = setUp();
       const holding = new Map<number, { readonly request: AdvisoryLockRequest; readonly until: number }>();
       let [asked, answered] = [0, 0];

@@ -26,7 +26,7 @@ function contents(value: ShardValue | undefined): unknown[] {
 const BY_ID = { keyColumn: "id", isRequired: true };
 
 /** The encoding must not depend on the chunks or dictionary ids that a replica has in memory. */
-test("replicas have the same bytes, regardless of when they read the value or restored it from its bytes", () => {
+test("replicas have the same bytes, regardless of when they read the value or restored it from its bytes", async () => {
   const step = fc.record({
     ids: fc.uniqueArray(fc.nat({ max: 12 }), { minLength: 1, maxLength: 5 }),
     note: fc.constantFrom("a", "b"),
@@ -35,7 +35,7 @@ test("replicas have the same bytes, regardless of when they read the value or re
     isRead: fc.boolean(),
     isRestored: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
       let first: ShardValue | undefined;
       let second: ShardValue | undefined;

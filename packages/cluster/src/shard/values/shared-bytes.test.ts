@@ -2,10 +2,10 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { differenceFrom, withDifference } from "./shared-bytes.ts";
 
-test("bytes that share their middle with a template are restored from a short difference", () => {
+test("bytes that share their middle with a template are restored from a short difference", async () => {
   const some = (minLength: number, maxLength: number) => fc.uint8Array({ minLength, maxLength, size: "max" });
   const parts = fc.tuple(some(0, 40), some(100, 600), some(0, 100), some(0, 100));
-  fc.assert(
+  await fc.assert(
     fc.property(parts, ([head, middle, tail, otherTail]) => {
       const template = Uint8Array.of(...head.toReversed(), ...middle, ...otherTail);
       const bytes = Uint8Array.of(...head, ...middle, ...tail);
@@ -23,8 +23,8 @@ test("there is no difference from a template that has too little in common, or f
   expect(differenceFrom(counting(10_000), counting(10_000))).toBeUndefined();
 });
 
-test("bytes that would be no good template get a difference from any other", () => {
-  fc.assert(
+test("bytes that would be no good template get a difference from any other", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (template, bytes) => {
       expect(withDifference(template, differenceFrom(template, bytes, false)!)).toEqual(bytes);
     }),

@@ -154,8 +154,8 @@ describe("the search for a linearization", () => {
       { maxLength: 7 },
     );
 
-  it("agrees with brute force on random register histories", () => {
-    fc.assert(
+  it("agrees with brute force on random register histories", async () => {
+    await fc.assert(
       fc.property(historyOf(registerOp, true), (history) => {
         expect(checkLinearizable(history).valid).toBe(isLinearizableByForce(history, registerModel()));
         expectWitness(history, registerModel());
@@ -164,9 +164,9 @@ describe("the search for a linearization", () => {
     );
   });
 
-  it("agrees with brute force on random set histories, whole or by element", () => {
+  it("agrees with brute force on random set histories, whole or by element", async () => {
     for (const isWholeRead of [true, false]) {
-      fc.assert(
+      await fc.assert(
         fc.property(historyOf(setOp, isWholeRead), (history) => {
           expect(checkLinearizable(history).valid).toBe(isLinearizableByForce(history, setModel()));
           expectWitness(history, setModel());

@@ -94,8 +94,8 @@ function lengthsFound(graph: Graph, stepsMax: number): Map<string, number> {
 }
 
 describe("components", () => {
-  it("are the classes of mutual reachability", () => {
-    fc.assert(
+  it("are the classes of mutual reachability", async () => {
+    await fc.assert(
       fc.property(randomGraph(8, 20), (random) => {
         const graph = built(random);
         const reach = reaches(graph);
@@ -119,9 +119,9 @@ describe("components", () => {
 });
 
 describe("the search for cycles", () => {
-  it("finds the shortest G0, G1c and G-single, no spurious kind, and a counterexample for each violated model", () => {
+  it("finds the shortest G0, G1c and G-single, no spurious kind, and a counterexample for each violated model", async () => {
     const seen = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(randomGraph(6, 14), (random) => {
         const graph = built(random);
         const expected = shortestByForce(graph);
@@ -166,8 +166,8 @@ describe("the search for cycles", () => {
     );
   });
 
-  it("detects a cycle even with a step limit of zero", () => {
-    fc.assert(
+  it("detects a cycle even with a step limit of zero", async () => {
+    await fc.assert(
       fc.property(randomGraph(6, 14), (random) => {
         const graph = built(random);
         expect(lengthsFound(graph, 0).size > 0).toBe(shortestByForce(graph).size > 0);
@@ -177,9 +177,9 @@ describe("the search for cycles", () => {
 });
 
 describe("a fan of edges", () => {
-  it("leads from each source to all targets but itself, and nowhere else", () => {
+  it("leads from each source to all targets but itself, and nowhere else", async () => {
     const some = fc.uniqueArray(fc.nat(7), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(some, some, (sources, targets) => {
         const builder = new GraphBuilder(8);
         addFan(builder, sources, targets, EDGE.rw, -1);

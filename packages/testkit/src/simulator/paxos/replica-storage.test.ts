@@ -78,8 +78,8 @@ function setup(seed: number) {
 }
 
 describe("replica storage", () => {
-  test("after a crash it holds a prefix of the stream, no shorter than what was reported durable", () => {
-    fc.assert(
+  test("after a crash it holds a prefix of the stream, no shorter than what was reported durable", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.nat(20_000), (seed, crashUs) => {
         const { scheduler, disk } = setup(seed);
         const records = drawRecords(new Prng(seed).split("records"));
