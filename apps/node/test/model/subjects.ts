@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { ClusterSession } from "@khonsu/cluster";
 import {
   type Change,
   Khonsu,
@@ -22,6 +23,7 @@ import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts"
 import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
 import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
+import { withinLimit } from "../../../../packages/testkit/src/simulator/cluster/values/message-limit.ts";
 import { TemporaryDirectory } from "../../src/temporary-directory.ts";
 import { LocalCluster } from "../node/local-cluster.ts";
 import { quickKhonsu } from "../quick-khonsu.ts";
@@ -60,6 +62,8 @@ export interface Subject {
   restart(): Promise<void>;
   /** Whether a store may still have reserved values of sequences after `restart`. Default: false. */
   readonly keepsBlocks?: boolean;
+  /** Whether partitions have stored ranges of sequences, which outlast `restart` (TB-31). Default: false. */
+  readonly hasRanges?: boolean;
   close(): Promise<void>;
 }
 
@@ -155,11 +159,25 @@ export async function sharedStore(Store = SharedKhonsu): Promise<Subject> {
 
 /** A restart crashes a node, and splits or merges the shard of the tables. */
 export async function simulatedCluster(seed: number): Promise<Subject> {
-  const cluster = await TestCluster.open({ seed, nodes: 3, shards: 2, restores: 0.05, delimiter: "/" });
+  const messageBytes = 2 ** 20;
+  const cluster = await TestCluster.open({
+    seed,
+    nodes: 3,
+    shards: 2,
+    restores: 0.05,
+    delimiter: "/",
+    messageBytes,
+  });
   const { runtime } = cluster;
+  /** As in the process of a node, a commit that does not fit into a log entry uploads its rows. */
+  const sessionOf = (id: number) => {
+    const { advisoryLocks, clock, coordinators, router: shards } = cluster.node(id);
+    const coordinator = withinLimit(coordinators, messageBytes);
+    return new ClusterSession({ shards, coordinator, clock, runtime, advisoryLocks });
+  };
   let restarts = seed;
   const subject = {
-    store: cluster.node(1).session(),
+    store: sessionOf(1),
     runtime,
     keepsBlocks: true,
     async settle<T>(promise: Promise<T>, needsRealTime = false) {
@@ -181,7 +199,7 @@ export async function simulatedCluster(seed: number): Promise<Subject> {
         cluster,
         restarts % 2 && into !== undefined ? { kind: "merge", shard, into } : { kind: "split", shard },
       );
-      subject.store = cluster.node(id).session();
+      subject.store = sessionOf(id);
     },
     async close() {
       cluster.close();
@@ -241,6 +259,7 @@ export async function oneNode(
     store: await connect(),
     connect,
     settle,
+    hasRanges: true,
     ...(hasOutside ? outside : {}),
     async restart() {
       await subject.store.close();

@@ -18,13 +18,15 @@ interface Shape {
   readonly key: readonly KeyColumn[];
   readonly unique?: readonly KeyColumn[];
   readonly clause?: string;
+  /** Whether its partitions generate values from ranges of their own, in a store that has such ranges. */
+  readonly usesRanges?: boolean;
 }
 
 const SHAPES: readonly Shape[] = [
   { key: ["id"] },
   { key: ["shop", "id"] },
   { key: ["id", "shop"] },
-  { key: ["shop", "id"], clause: "partition by hash (shop) partitions 4" },
+  { key: ["shop", "id"], clause: "partition by hash (shop) partitions 4", usesRanges: true },
   { key: ["id"], clause: "partition by hash (id) partitions 2" },
   { key: ["tag"], unique: ["shop", "id"] },
   { key: ["tag"] },
@@ -197,7 +199,8 @@ export async function runKeys(subject: Subject, { seed, length, call }: KeysOpti
     for (let number = 0; number < length; number++) {
       if (number === restartAt) {
         await subject.restart().then(() => calls.resendAll());
-        if (subject.keepsBlocks !== true) orders.floor = orders.largest;
+        const keepsValues = subject.keepsBlocks || (subject.hasRanges && shape.usesRanges);
+        if (!keepsValues) orders.floor = orders.largest;
       }
       if (random.chance(8)) {
         const next = orders.rows.find(({ id }) => id > 0 && id < INT32_MAX)?.id ?? 1;
