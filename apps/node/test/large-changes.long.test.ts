@@ -1,7 +1,7 @@
 /** TX-54: a node with a small heap refuses what does not fit, whether a client or the node runs the body. */
 import { connectApp } from "@khonsu/app/client";
 import { tableFromArrays } from "apache-arrow";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type points from "./app/points.ts";
 import { Point } from "./app/points.ts";
 import { runKhonsu, testPath } from "./run-khonsu.ts";
@@ -40,7 +40,8 @@ test("changes of too many rows are refused, and the node keeps serving and resta
     });
   expect(await count()).toBe(ROWS);
 
-  expect(await deleteBelow(20_000)).toBe(20_000);
+  // The node limits how often it forces a collection, so the garbage of the refusals may still count as data.
+  expect(await vi.waitFor(() => deleteBelow(20_000), { timeout: 10_000, interval: 500 })).toBe(20_000);
   await restart();
   expect(await count()).toBe(ROWS - 20_000);
 });

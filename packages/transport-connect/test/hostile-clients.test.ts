@@ -90,6 +90,9 @@ function mutated(bytes: Uint8Array): fc.Arbitrary<Uint8Array<ArrayBuffer>> {
     });
 }
 
+/** The first byte of a `ShardRequest` with field 9, `piece`. */
+const PIECE_TAG = 0x4a;
+
 describe("arbitrary bytes", () => {
   let cluster: MemoryCluster;
   const failures: string[] = [];
@@ -181,8 +184,12 @@ describe("arbitrary bytes", () => {
       expect(replies.map(({ number }) => number).sort((a, b) => a - b)).toEqual(
         questions.map(({ number }) => number),
       );
-      for (const { reply } of replies) {
-        if (reply.case === "failure")
+      for (const { number, reply } of replies) {
+        if (reply.case !== "failure") continue;
+        // A mutation can make a request for a piece of a response, which the transport decodes itself.
+        const asked = all[number]!;
+        const isPiece = asked.case === "shard" && asked.value.request[0] === PIECE_TAG;
+        if (!isPiece || reply.value.code !== "KHONSU_FRAME_MALFORMED")
           expect(reply.value.code).toMatch(/^KHONSU_(REQUEST_MALFORMED|CLOCK_SKEW|UNAVAILABLE)$/);
       }
     });
