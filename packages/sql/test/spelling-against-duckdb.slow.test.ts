@@ -122,7 +122,7 @@ function described(batches: readonly RecordBatch[]): object {
   return { names: batches[0]?.schema.names, rows: linesOf(batches) };
 }
 
-/** Without the types of the parameters, a whole row in RETURNING is named after its table, unlike in DuckDB. */
+/** Without the types of the parameters, Khonsu names a whole row in RETURNING after its table. */
 function withRowNames(result: { names?: readonly string[] }, text: string): object {
   if (!/^UPDATE.*n \* \?/s.test(text)) return result;
   return { ...result, names: result.names?.map((name) => (name.startsWith("struct_pack(k, ") ? "t" : name)) };
