@@ -123,9 +123,10 @@ function described(batches: readonly RecordBatch[]): object {
 }
 
 /** Without the types of the parameters, Khonsu names a whole row in RETURNING after its table. */
-function withRowNames(result: { names?: readonly string[] }, text: string): object {
+function withRowNames(result: object, text: string): object {
   if (!/^UPDATE.*n \* \?/s.test(text)) return result;
-  return { ...result, names: result.names?.map((name) => (name.startsWith("struct_pack(k, ") ? "t" : name)) };
+  const { names } = result as { names?: readonly string[] };
+  return { ...result, names: names?.map((name) => (name.startsWith("struct_pack(k, ") ? "t" : name)) };
 }
 
 async function ours(text: string, values: readonly Bound[]): Promise<object> {
