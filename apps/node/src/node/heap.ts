@@ -3,8 +3,8 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "n
 import { runInNewContext } from "node:vm";
 
 const MIB = 2 ** 20;
-/** The young generation has three semi-spaces, by default of up to 64 MiB, and smaller on a small heap. */
-const YOUNG_BYTES_MAX = 3 * 64 * MIB;
+/** The young generation has three semi-spaces, by default of up to 32 MiB, and smaller on a small heap. */
+const YOUNG_BYTES_MAX = 3 * 32 * MIB;
 const YOUNG_SHARE_MAX = 0.2;
 /**
  * V8 aborts above 80% of the limit if collections free little. `limits.memoryPercent` applies in addition.
