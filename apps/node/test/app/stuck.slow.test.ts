@@ -14,6 +14,7 @@ import { STUCK, THROWING } from "./stuck-app.ts";
 const directory = new TemporaryDirectory("khonsu-stuck-");
 const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 30_000 });
 const clients: { close(): void }[] = [];
+const file = join(directory.path, "node.json");
 let node: ServerProcess;
 let address: string;
 
@@ -27,14 +28,18 @@ const codeOf = (call: Promise<unknown>) => call.catch((error) => error.code);
 const lastEntry = (message: string) =>
   JSON.parse(node.log.split("\n").findLast((line) => line.includes(message)) ?? "{}");
 
+async function startNode(...flags: string[]) {
+  const serve = [testPath("../bin/khonsu.mjs"), "serve", "--config", file];
+  node = new ServerProcess([process.execPath, ...flags, ...serve]);
+  expect(await node.start(address), node.log).toBe(true);
+}
+
 beforeAll(async () => {
   address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const app = { module: testPath("app/stuck-app.ts"), timeoutMs: 5000, blockingMs: 500 };
   const config = { node: 1, cluster: "stuck", data: "data", bootstrap: [{ node: 1, address }], app };
-  const file = join(directory.path, "node.json");
   writeFileSync(file, JSON.stringify(config));
-  node = new ServerProcess([process.execPath, testPath("../bin/khonsu.mjs"), "serve", "--config", file]);
-  expect(await node.start(address), node.log).toBe(true);
+  await startNode();
 });
 
 afterAll(async () => {
@@ -123,3 +128,17 @@ test("a timer of the app that is stuck makes the node exit, so that a supervisor
   await eventually(() => expect(node.isRunning).toBe(false));
   expect([await node.end("SIGKILL"), lastEntry("the node exits").function]).toEqual([1, "stuckTimer"]);
 });
+
+test.each(["--no-async-context-frame", "--no_async_context_frame"])(
+  "with %s, stuck functions still end and exceptions are logged",
+  async (flag) => {
+    await node.end("SIGKILL");
+    await startNode(flag);
+    const api = connect();
+    for (const kind of ["atOnce", "afterRead", "afterTimer"])
+      expect(await codeOf(api.stuck(kind)), node.log).toBe("KHONSU_TIMEOUT");
+    await api.throwing("timer");
+    await eventually(() => expect(lastEntry("has thrown")).toHaveProperty("time"));
+    expect([await api.add(flag), await api.count("stuck"), node.isRunning]).toEqual([1, 0, true]);
+  },
+);

@@ -70,5 +70,6 @@ export class CodeTracker implements Supervisor {
 }
 
 function hasContextFrames(): boolean {
-  return ![...process.execArgv, process.env.NODE_OPTIONS].join(" ").includes("--no-async-context-frame");
+  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
+  return !flags.replaceAll("_", "-").includes("--no-async-context-frame");
 }
