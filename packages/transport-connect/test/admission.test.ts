@@ -6,6 +6,7 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
+import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code, createClient } from "@connectrpc/connect";
@@ -161,6 +162,25 @@ describe("without a token", () => {
       request.write("{");
     });
     expect(status).toBe(401);
+  });
+
+  test("a client that keeps sending the body of a refused request is disconnected", async () => {
+    const [host, port] = cluster.addresses[0]!.split(":");
+    const socket = createConnection(Number(port), host);
+    let received = "";
+    socket.on("data", (chunk) => (received += chunk)).on("error", () => {});
+    socket.write(
+      `POST /khonsu.client.v1.KhonsuService/Put HTTP/1.1\r\nhost: ${host}\r\n` +
+        "content-type: application/json\r\ncontent-length: 1000000\r\n\r\n",
+    );
+    // An idle connection would be closed anyway.
+    const sending = setInterval(() => socket.write(" "), 50);
+    onTestFinished(() => {
+      clearInterval(sending);
+      socket.destroy();
+    });
+    await expect.poll(() => socket.destroyed, { timeout: 15_000 }).toBe(true);
+    expect(received).toMatch(/^HTTP\/1.1 401 /);
   });
 });
 
