@@ -9,7 +9,7 @@ import { runInstalledTests, TUTORIAL_TEST } from "./installed-tests.ts";
 import { newProject } from "./new-project.ts";
 import { installNode } from "./node-versions.ts";
 import { ROOT } from "./pack-all.ts";
-import { run } from "./run.ts";
+import { run, type Workspace } from "./run.ts";
 import { seconds } from "./seconds.ts";
 import { runExample, useCommand } from "./use.ts";
 
@@ -18,11 +18,8 @@ const URL = `git+file://${ROOT}`;
 export async function gitUrl(folder: string): Promise<void> {
   const node = dirname(process.execPath);
   const npm = { folder: join(folder, "npm"), node };
-  await seconds("npm installed the git URL, and it ran", async () => {
-    await newProject(npm);
-    await run(npm, "npm", "install", URL);
-    await runExample(npm);
-    await useCommand(npm);
+  await seconds("npm 11 installed the git URL, and it ran", async () => {
+    await installAndUse(npm, "11.12");
     const { dependencies } = JSON.parse(readFileSync(join(npm.folder, "package.json"), "utf8"));
     assert.equal(dependencies.khonsu, URL);
     const names = JSON.stringify(["@khonsu/core", "khonsu/core", "khonsu-workspace/core"]);
@@ -36,6 +33,9 @@ export async function gitUrl(folder: string): Promise<void> {
     const env = { KHONSU_PROJECT: npm.folder, TUTORIAL_NODE: await installNode("oldest", folder) };
     await runInstalledTests(env, TUTORIAL_TEST);
   });
+  await seconds("npm 12 installed the git URL, and it ran", () =>
+    installAndUse({ folder: join(folder, "npm-12"), node }, "12"),
+  );
   const pnpm = { folder: join(folder, "pnpm"), node };
   await seconds("pnpm installed the git URL, and it ran", async () => {
     await newProject(pnpm);
@@ -52,12 +52,22 @@ export async function gitUrl(folder: string): Promise<void> {
   });
 }
 
+/** Follows the README. Versions of npm differ in which git URLs and install scripts they allow. */
+async function installAndUse(workspace: Workspace, npmVersion: string): Promise<void> {
+  const npm = ["npx", "-y", `npm@${npmVersion}`] as const;
+  await newProject(workspace);
+  await run(workspace, ...npm, "config", "set", "allow-git=all", "--location=project");
+  await run(workspace, ...npm, "install", URL);
+  await runExample(workspace);
+  await useCommand(workspace);
+}
+
 /** npm passes `--global` on to the build of a git URL, which then lacks its tools. So it is packed first. */
 export async function globalCommand(folder: string): Promise<void> {
   const workspace = { folder, node: dirname(process.execPath) };
   await seconds("npm installed the command globally, and it ran", async () => {
     mkdirSync(folder);
-    await run(workspace, "npm", "pack", URL);
+    await run(workspace, "npm", "pack", "--allow-git=all", URL);
     await run(workspace, "npm", "install", "--global", "--prefix", folder, `./${readdirSync(folder)[0]}`);
     assert.match(await run(workspace, join(folder, "bin/khonsu"), "--version"), /^\d+\.\d+\.\d+\n$/);
   });

@@ -1,5 +1,5 @@
 /** Installs other versions of Node than the one that runs the check. */
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { run } from "./run.ts";
 
@@ -12,6 +12,8 @@ export type NodeVersion = keyof typeof VERSIONS;
 export async function installNode(which: NodeVersion, folder: string): Promise<string> {
   const workspace = { folder: join(folder, `node-${which}`), node: dirname(process.execPath) };
   mkdirSync(workspace.folder, { recursive: true });
+  // The package fetches its binary in an install script, which npm 12 runs only if it is approved.
+  writeFileSync(join(workspace.folder, "package.json"), JSON.stringify({ allowScripts: { node: true } }));
   await run(workspace, "npm", "install", "--prefix", ".", `node@${VERSIONS[which]}`);
   return join(workspace.folder, "node_modules/node/bin");
 }

@@ -11,7 +11,7 @@ const NOT_HERE: Readonly<Record<string, readonly string[]>> = {
   "tools/install-check runs them, since they need a registry": [
     "npm install git+file:///path/to/khonsu",
     "npm install URL",
-    "npm pack URL && npm install --global ./khonsu-*.tgz",
+    "npm pack --allow-git=all URL && npm install --global ./khonsu-*.tgz",
     "pnpm add --allow-build=khonsu@URL --allow-build=classic-level khonsu@URL apache-arrow@21",
     "npx -y pnpm@12 pack-all /tmp/khonsu",
     'npx -y pnpm@12 pack-all "$PWD/packages-out"',

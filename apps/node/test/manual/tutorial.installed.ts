@@ -54,8 +54,8 @@ function promised(text: string): string {
 }
 
 async function install(terminal: Terminal): Promise<void> {
-  const [init, khonsu, ...others] = nextCommands();
-  await terminal.run(init!);
+  const [init, allowGit, khonsu, ...others] = nextCommands();
+  await terminal.run(`${init}\n${allowGit}`);
   // It builds for minutes, and the check has just run it in the same kind of project.
   expect(khonsu).toBe("npm install git+file:///path/to/khonsu");
   for (const name of ["package.json", "package-lock.json", "node_modules"])

@@ -48,6 +48,7 @@ function configurationOf(node: number, port: number): string {
 export const WALKS: Readonly<Record<string, readonly Step[]>> = {
   "the README": [
     run("npm init -y && npm pkg set type=module", /package\.json/),
+    run("npm config set allow-git=all --location=project", /^$/),
     (t) => ["example.mjs", "example.ts"].map((name) => t.write(name, blockOf("README.md", "ts"))),
     run("node example.mjs", /^alice 80\nbob 20\n$/),
     run("node example.ts", /^alice 80\nbob 20\n$/),
