@@ -31,7 +31,7 @@ export function demoCommand(): Command {
     )
     .option("--embedded", "one embedded store instead of a cluster")
     .addOption(
-      new Option("--threads", "one store in memory that worker threads share (needs Node 24.5)").conflicts([
+      new Option("--threads", "one store in memory that worker threads share").conflicts([
         "embedded",
         "dir",
         "storage",
