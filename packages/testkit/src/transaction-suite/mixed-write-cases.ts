@@ -4,7 +4,7 @@ import { type IsolationLevel, list, optional, rowType, type TransactionContext }
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
-import { interleave } from "./interleave.ts";
+import { interleave, repeatWhileSerial } from "./interleave.ts";
 import { type Case, type Cases, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
@@ -91,7 +91,6 @@ export const MIXED_WRITE_CASES: Cases = {
       [writeRow, writeRow, getRow, false],
       [writeAll, writeAll, readAll, false],
     ] as const) {
-      await openDeclared(stores);
       const before = inOrder(
         (tx) => tx.has("other"),
         first,
@@ -100,12 +99,12 @@ export const MIXED_WRITE_CASES: Cases = {
         read,
         (tx) => tx.rollbackTo("s"),
       );
-      const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
-      assert.deepEqual(
-        [attempts, (await allAccounts(stores))[0]!.n],
-        isReadBack ? [2, 7] : [1, 1],
-        `${first}, ${later}`,
-      );
+      const outcome = await repeatWhileSerial([1, 7], async () => {
+        await openDeclared(stores);
+        const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
+        return [attempts, (await allAccounts(stores))[0]!.n];
+      });
+      assert.deepEqual(outcome, isReadBack ? [2, 7] : [1, 1], `${first}, ${later}`);
     }
   },
 

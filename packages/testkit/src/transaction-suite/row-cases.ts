@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { interleave } from "./interleave.ts";
+import { interleave, repeatWhileSerial } from "./interleave.ts";
 import { type Cases, rejectsWith } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
@@ -119,10 +119,7 @@ export const ROW_CASES: Cases = {
       const rows = stores.second.transact(async (tx) => [...(await tx.table("flights", Flight).rows())]);
       return (await stores.settle(rows)).map(({ delay }) => delay);
     };
-    for (const [onConflict, expected] of [
-      ["replace", [8, 8, 0]],
-      ["ignore", [6, 8, 0]],
-    ] as const) {
+    const delaysWith = async (onConflict: "replace" | "ignore") => {
       const runs = await interleave(stores, {
         before: async (tx) => void (await tx.table("flights", Flight).get(3)),
         other: (tx) => tx.table("flights", Flight).upsert(flight(1, 6)),
@@ -133,8 +130,10 @@ export const ROW_CASES: Cases = {
         },
       });
       assert.equal(runs, 1);
-      assert.deepEqual(await delays(), expected);
-    }
+      return delays();
+    };
+    assert.deepEqual(await delaysWith("replace"), [8, 8, 0]);
+    assert.deepEqual(await repeatWhileSerial([8, 8, 0], () => delaysWith("ignore")), [6, 8, 0]);
   },
 
   "an upsert of a batch conflicts by its rows": async (stores) => {
