@@ -30,6 +30,17 @@ const WASM_TIERING_BUDGET = 100_000_000;
  * catch up. The final size is the same.
  */
 const YOUNG_GROWTH_FACTOR = 8;
+/**
+ * V8 discards an optimized function together with any hidden class that it uses, and by default keeps a class
+ * without objects for two full collections. Most objects of a transaction live only for milliseconds. A
+ * forced collection still frees such classes.
+ */
+const UNUSED_CLASS_COLLECTIONS = 100;
+/**
+ * V8 shrinks the heap of an idle process, which discards those classes too. With its default of 8 seconds,
+ * each burst of calls would begin by compiling hundreds of functions again.
+ */
+const SHRINK_DELAY_MS = 120_000;
 
 /**
  * Call it once the modules are loaded, because V8 ignores code that was cached under other flags, and before
@@ -42,6 +53,8 @@ export function setV8Flags(): void {
   setFlagsFromString("--no-allocation-site-pretenuring");
   setFlagsFromString(`--wasm-tiering-budget=${WASM_TIERING_BUDGET}`);
   setFlagsFromString(`--semi-space-growth-factor=${YOUNG_GROWTH_FACTOR}`);
+  setFlagsFromString(`--retain-maps-for-n-gc=${UNUSED_CLASS_COLLECTIONS}`);
+  setFlagsFromString(`--memory-reducer-delay-ms=${SHRINK_DELAY_MS}`);
   const limitBytes = memoryLimit();
   const adjust = () => {
     const { used_heap_size: heap, external_memory: buffers } = getHeapStatistics();
