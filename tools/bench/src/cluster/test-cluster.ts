@@ -10,7 +10,8 @@ import type { ServerProcess } from "../../../../apps/node/src/launcher/server-pr
 export type ClusterKind = "khonsu" | "etcd";
 export const MEMBERS = 3;
 const POLL_MS = 20;
-const LIMIT_MS = 60_000;
+/** On a slow machine, three nodes with a million keys take a minute to restart. */
+const LIMIT_MS = 300_000;
 
 export interface TestCluster {
   readonly kind: ClusterKind;
@@ -53,7 +54,7 @@ export async function untilReady(cluster: TestCluster, index: number): Promise<v
 
 /**
  * Repeats `poll` until its result is defined.
- * @throws Error after a minute
+ * @throws Error after five minutes
  */
 export async function until<T>(poll: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + LIMIT_MS;
