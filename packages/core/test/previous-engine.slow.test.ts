@@ -12,6 +12,8 @@ import { loadPreviousEngine, PREVIOUS_COMMIT } from "./previous-engine/load.ts";
 import { type Run, runProgram } from "./previous-engine/program.ts";
 
 const STEPS = 60;
+/** In this program, `ignore` drops an update that changes no cell, so only the watch events differ. */
+const DROPPED_UPDATE_SEED = 719035875;
 
 const hasFault = (run: Run) => run.difference !== undefined && reasonOf(run) === undefined;
 
@@ -38,7 +40,7 @@ test("random programs have the same results as in the previous engine", async ({
       const { steps, difference } = await run();
       expect(difference, steps.join("\n")).toBeUndefined();
     }),
-    { numRuns },
+    { numRuns, examples: [[DROPPED_UPDATE_SEED]] },
   );
   expect(complete, "programs that ran to their end").toBeGreaterThan(0.75 * numRuns);
 });

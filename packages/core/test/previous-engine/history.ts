@@ -78,6 +78,17 @@ export function contestedTables(own: Attempt, other: Attempt): string[] {
   return own.writes.filter((a) => other.writes.some((b) => collide(a, b))).map(({ table }) => table);
 }
 
+/** Whether `own` has updated a row that `other` changed after the last `get` of that row (RW-11). */
+export function updatesOutdatedRow(own: Attempt, other: Attempt): boolean {
+  return own.writes.some((write) => {
+    const read = own.steps.findLast(
+      (step) => step.number < write.number && / get /.test(step.text) && overlap(step, write),
+    );
+    const isBetween = read !== undefined && read.number < other.end && other.end < write.number;
+    return isBetween && / update /.test(write.text) && other.changes.some((row) => overlap(row, write));
+  });
+}
+
 export function overlap(a: Rows, b: Rows): boolean {
   return a.table === b.table && (a.id === undefined || b.id === undefined || a.id === b.id);
 }

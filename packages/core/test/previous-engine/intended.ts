@@ -2,7 +2,7 @@
  * The differences from the previous engine that are intended. A program ends at the first one. No reason
  * excuses a commit in which `history.ts` finds a missed conflict.
  */
-import { attemptsOf, contestedTables, missedConflict, overlap } from "./history.ts";
+import { attemptsOf, contestedTables, missedConflict, overlap, updatesOutdatedRow } from "./history.ts";
 import type { Shape } from "./operations.ts";
 import type { Difference, Run } from "./program.ts";
 
@@ -25,6 +25,8 @@ interface Facts extends Difference, Shape {
   /** The tables in which this engine has dropped a write of it. */
   readonly ignoredTables: readonly string[];
   readonly areAllWritesIgnored: boolean;
+  /** Whether a transaction under read committed updated a row after an outdated `get`, and lost a write. */
+  readonly hasIgnoredOutdatedUpdate: boolean;
   /** Whether a serializable transaction has counted all rows, and tried to commit. */
   readonly hasSerializableCount: boolean;
 }
@@ -51,6 +53,12 @@ const IN_ANY_STEP: Reasons = {
     [/^T1 begin .*read-committed/, / narrow \w* upsert /, / narrow \w* update /, /^T1 commit -> \["/].every(
       has,
     ),
+  "ignore drops an update after an outdated read, and only a watch shows it if no cell differs (RW-11)": ({
+    step,
+    previous,
+    current,
+    hasIgnoredOutdatedUpdate,
+  }) => step === "watch" && current.length < previous.length && hasIgnoredOutdatedUpdate,
   "the previous engine missed an ensure that committed alone, or beside a write": ({
     step,
     current,
@@ -177,6 +185,9 @@ export function reasonOf(run: Run): string | undefined {
     deletesNothing: attempts.at(-1)?.changes.length === 0 && writes.some(({ text }) => / delete /.test(text)),
     ignoredTables,
     areAllWritesIgnored: ignoredTables.length > 0 && attempts.at(-1)!.changes.length === 0,
+    hasIgnoredOutdatedUpdate: attempts
+      .filter((each) => each.isolation === "read-committed" && each.ignoredTables.length > 0)
+      .some((each) => attempts.some((other) => updatesOutdatedRow(each, other))),
     hasSerializableCount: attempts.some(
       ({ isolation, steps }) =>
         isolation === "serializable" && steps.some(({ text }) => / count \w* {}/.test(text)),
