@@ -41,6 +41,11 @@ const IN_ANY_STEP: Reasons = {
     current,
     has,
   }) => has(/ drop ->/) && columnsIn(previous) !== columnsIn(current) && [previous, current].every(columnsIn),
+  "a deletion of an absent row declares the table, like any write": ({ step, previous, current, has }) =>
+    step.endsWith(" describe") &&
+    previous.endsWith(",false]") &&
+    current.endsWith(",true]") &&
+    [/ drop ->/, / full \w* delete /].every(has),
   "a unique index is checked against the final rows": ({ previous, current, hasWholeWrites, uses }) =>
     previous === "KHONSU_CONSTRAINT_VIOLATED" &&
     current === "[]" &&
@@ -73,6 +78,11 @@ const IN_ANY_STEP: Reasons = {
 const IN_A_CONCURRENT_COMMIT: Reasons = {
   "both engines abort, for different conflicts": ({ previous, current }) =>
     CONFLICTS.includes(previous) && CONFLICTS.includes(current),
+  "a conflict is reported before the duplicate key of an append": (facts) =>
+    facts.previous === "KHONSU_KEY_COLUMN_DUPLICATE" &&
+    facts.current === WRITE_CONFLICT &&
+    facts.uses(/ append \[/) &&
+    isDecidedByRows(facts),
   "the previous engine based a write on a lookup, and could lose an update (RW-11)": ({
     previous,
     current,
@@ -97,6 +107,20 @@ const IN_A_CONCURRENT_COMMIT: Reasons = {
     previous.startsWith('["') &&
     current === WRITE_CONFLICT &&
     uses(/serializable.* delete\w* .* (page|count) /s),
+  "the count of a range reads back an own row, whose conflict is then not resolved (IS-5)": (facts) =>
+    facts.current === WRITE_CONFLICT &&
+    facts.uses(/serializable.* (upsert|update) .* count \w* {"/s) &&
+    isDecidedByRows(facts),
+  "a duplicate among the own rows is a violation, even if a count is outdated": ({
+    previous,
+    current,
+    uses,
+  }) =>
+    previous === SERIALIZATION_FAILURE &&
+    current === "KHONSU_CONSTRAINT_VIOLATED" &&
+    uses(/read-committed/) &&
+    uses(/ count /) &&
+    uses(/ upsert {"id":(\d+),[^}]*("email":"[^"]*").* upsert {"id":(?!\1,)[^}]*\2/s),
   "no policy resolves the conflict of an inserted row (TB-6)": (facts) =>
     facts.current === WRITE_CONFLICT &&
     facts.uses(/ insert .* (update|upsert|delete\w*) /s) &&
@@ -160,6 +184,11 @@ const WITH_WHOLE_TABLES: Reasons = {
     facts.areAllWritesIgnored &&
     facts.isDeclared &&
     facts.has(/"isKeyed":false/),
+  "a row write after a batch is not resolved once the table has got a key (RW-23)": (facts) =>
+    facts.current === WRITE_CONFLICT &&
+    facts.has(/"isKeyed":false/) &&
+    facts.uses(/serializable.* (upsert|append) \[.* (upsert {|update |delete)/s) &&
+    isDecidedByRows(facts),
   "rows that are written along with a definition write the whole table": ({ current, isDeclared, has }) =>
     current === WRITE_CONFLICT && isDeclared && has(/ (define|alter|drop) |"isKeyed":false/),
 };
