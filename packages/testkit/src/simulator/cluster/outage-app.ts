@@ -22,7 +22,7 @@ export async function serveEverywhere(
   for (const self of cluster.ids) {
     const node = cluster.node(self);
     const runtime = cluster.machine(self).process!;
-    const starting = startApp(app, node.session(), { runtime, wallClock, onEvent() {} });
+    const starting = startApp(app, cluster.appSession(self, runtime), { runtime, wallClock, onEvent() {} });
     const running = await cluster.runtime.settle(starting);
     const forwarder = new Forwarder({
       self,

@@ -48,4 +48,8 @@ export const REGRESSION_SEEDS: readonly { readonly seed: string; readonly found:
     seed: "112c32c3edc5-290",
     found: "a migration reported a target that was down as one of an earlier release",
   },
+  {
+    seed: "test-285713381-11",
+    found: "a simulated app lacked the size limit of a node, and created 24 job tables in one large entry",
+  },
 ];

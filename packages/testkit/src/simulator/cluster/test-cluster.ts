@@ -7,6 +7,7 @@ import {
   type ClusterMemberOptions,
   type ClusterNode,
   type ClusterNodeOptions,
+  ClusterSession,
   decodeShardRequest,
   decodeShardResponse,
   encodeShardRequest,
@@ -33,6 +34,7 @@ import { MigrationChecks } from "./migration-checks.ts";
 import { NodeDisk } from "./node-disk.ts";
 import { NodeMachine, type NodeProcess } from "./node-machine.ts";
 import { type RequestPacket, SimulatedRequests } from "./simulated-requests.ts";
+import { withinLimit } from "./values/message-limit.ts";
 import { VirtualRuntime } from "./virtual-runtime.ts";
 
 export interface TestClusterOptions {
@@ -222,6 +224,13 @@ export class TestCluster {
   get placement(): Placement {
     const [running] = this.#running.values();
     return running!.member.node.router.placement;
+  }
+
+  /** The session of an app. Like that of a real node, it refuses a commit that exceeds a log entry. */
+  appSession(id: number, runtime: NodeProcess): ClusterSession {
+    const { router: shards, coordinators, clock, advisoryLocks } = this.node(id);
+    const coordinator = withinLimit(coordinators, this.#messageBytes);
+    return new ClusterSession({ shards, coordinator, clock, runtime, advisoryLocks });
   }
 
   get #messageBytes(): number {

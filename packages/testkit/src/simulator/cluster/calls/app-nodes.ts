@@ -142,7 +142,7 @@ export class AppNodes {
     const node = cluster.node(self);
     const route = this.#prng.pick(routesOf(this.#lists));
     const app = listApp(this.#lists, route, (ms) => new Promise((end) => runtime.schedule(ms, end)));
-    const running = await startApp(app, node.session(), {
+    const running = await startApp(app, cluster.appSession(self, runtime), {
       runtime,
       wallClock: () => this.wallClock(self),
       limits: { timeoutMs: 1000, retentionMs: RETENTION_MS * this.#speed },

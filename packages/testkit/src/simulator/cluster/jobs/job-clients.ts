@@ -191,7 +191,7 @@ export class JobClients {
     };
     const running = await deployApp(
       orderApp(this.#tables, runtime, this.#onAttempt),
-      node.session(),
+      cluster.appSession(self, runtime),
       options,
       {},
     );
