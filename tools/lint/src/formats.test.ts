@@ -1,6 +1,7 @@
 /**
- * A commit that writes a new format or protocol has a new version. The source has to match the last column of
- * the table in docs/upgrading.md, and that column may not change after the commit that set the version.
+ * A released version keeps its formats and protocols. The source has to match the last column of the table in
+ * docs/upgrading.md, and that column may not change after the commit that released the version. That commit
+ * is the one that removes "(unreleased)" from the version's heading in the changelog.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -44,12 +45,12 @@ function linesOf(pattern: string, paths: readonly string[], commit?: string): So
     .filter(({ text }) => !/^(\/\/|\/?\*)/.test(text));
 }
 
-const versionOf = (commit?: string): string => JSON.parse(textOf("package.json", commit)).version;
+const { version } = JSON.parse(textOf("package.json"));
 const source = linesOf("[0-9]|VERSION", SOURCES);
 const listed = latestRelease(textOf(PAGE));
 
 test("the last column of the table has the version of the packages, and the formats of the source", () => {
-  expect(listed.version, REMEDY).toBe(versionOf());
+  expect(listed.version, REMEDY).toBe(version);
   expect(formatsInSource(source), REMEDY).toEqual(listed.formats);
 });
 
@@ -57,10 +58,12 @@ test("every format in the source has a row", () => {
   expect(unlistedFormats(source), `Add it to formats.ts. ${REMEDY}`).toEqual([]);
 });
 
-describe("since the commit that set the version", () => {
-  const last = git("log", "-1", "--format=%H", '-G^  "version":', "--", "package.json").trim();
-  // A version that is not committed yet is set by the working tree.
-  const release = versionOf(last) === versionOf() ? last : undefined;
+describe("since the commit that released the version", () => {
+  const heading = `## ${version}`;
+  // Until the release is committed, the working tree stands for it, and so anything may change.
+  const release = textOf("CHANGELOG.md", "HEAD").includes(`\n${heading}\n`)
+    ? git("log", "-1", "--format=%H", `-G^${heading}$`, "--", "CHANGELOG.md").trim()
+    : undefined;
 
   test("the column of that version has not changed", () => {
     expect(listed, REMEDY).toEqual(latestRelease(textOf(PAGE, release)));
