@@ -1,6 +1,9 @@
 /** Measures the JavaScript heap against the limit at which V8 aborts the process. */
+import { readFileSync } from "node:fs";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { resourceLimits } from "node:worker_threads";
+import { memoryLimit } from "./memory-limit.ts";
 
 const MIB = 2 ** 20;
 /** The young generation has three semi-spaces, by default of up to 32 MiB, and smaller on a small heap. */
@@ -18,26 +21,45 @@ const COLLECTED_BYTES_MAX = 512 * MIB;
 const COLLECTING_SHARE = 0.1;
 
 /**
- * The limit of the old generation, in bytes. Node reports only its sum with the young generation.
+ * The limit of the old generation, in bytes. Node reports only its sum with the young generation, so the
+ * options of the process have to tell how that sum is divided.
  *
- * @param flags the flags of the process; a later one wins
+ * @param options as flags or as the JSON of Node's configuration file; a later one wins
+ * @param memoryBytes the memory to which a percentage refers
  */
-export function oldGenerationLimit(heapLimitBytes: number, flags: string): number {
-  const mebibytesOf = (name: string): number => {
-    const pattern = new RegExp(`--${name.replaceAll("-", "[-_]")}[= ](\\d+)`, "g");
-    return Number([...flags.matchAll(pattern)].at(-1)?.[1] ?? 0);
+export function oldGenerationLimit(heapLimitBytes: number, options: string, memoryBytes: number): number {
+  const numberOf = (name: string): number => {
+    const pattern = new RegExp(`${name.replaceAll("-", "[-_]")}["=:\\s]+([\\d.e+-]+)`, "gi");
+    return Number([...options.matchAll(pattern)].at(-1)?.[1] ?? 0);
   };
-  const old = mebibytesOf("max-old-space-size") * MIB;
+  // Node prefers the percentage to the size, in whichever order they are given.
+  const share = numberOf("max-old-space-size-percentage") / 100;
+  const old = (Math.floor((share * memoryBytes) / MIB) || numberOf("max-old-space-size")) * MIB;
   if (old > 0) return Math.min(old, heapLimitBytes);
-  const semi = mebibytesOf("max-semi-space-size") * MIB;
+  // V8 rounds a semi-space up to a power of two.
+  const semi = 2 ** Math.ceil(Math.log2(numberOf("max-semi-space-size"))) * MIB;
   const young = semi > 0 ? 3 * semi : Math.min(YOUNG_BYTES_MAX, heapLimitBytes * YOUNG_SHARE_MAX);
   return heapLimitBytes - young;
 }
 
-const OLD_LIMIT_BYTES = oldGenerationLimit(
-  getHeapStatistics().heap_size_limit,
-  [process.env.NODE_OPTIONS ?? "", ...process.execArgv].join(" "),
-);
+/** Everything that can size this thread's heap, in increasing order of precedence. */
+function heapOptions(): string {
+  const { env, execArgv } = process;
+  const files = execArgv.flatMap((flag) => /^--(?:experimental-)?config-file=(.+)/.exec(flag)?.[1] ?? []);
+  const ofWorker = `--max-old-space-size=${resourceLimits.maxOldGenerationSizeMb ?? 0}`;
+  return [ofWorker, ...files.map(textOf), env.NODE_OPTIONS, ...execArgv].join(" ");
+}
+
+/** The program may have changed its directory, or removed the file, since Node has read it. */
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    return "";
+  }
+}
+
+const OLD_LIMIT_BYTES = oldGenerationLimit(getHeapStatistics().heap_size_limit, heapOptions(), memoryLimit());
 
 /** The bytes that live objects may take. */
 export function usableHeapBytes(): number {
