@@ -1,4 +1,4 @@
-/** Replaces a file atomically, and keeps its permissions. */
+/** Replaces a file atomically, and keeps its permissions. A new file is private. */
 
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
@@ -32,15 +32,15 @@ export async function writeFile(
 
 /**
  * Creates the empty file `path` with the mode and, as far as allowed, the owner of `replaced`. At no time can
- * it be read by users that cannot read `replaced`.
+ * it be read by users that cannot read `replaced`. If there is no such file, only its owner can read it.
  *
  * @internal
  */
 export async function createReplacement(path: string, replaced: string): Promise<FileHandle> {
   const model = await statOf(replaced);
   await rm(path, { force: true });
-  if (model === undefined || !model.isFile()) return open(path, "wx");
   const file = await open(path, "wx", 0o600);
+  if (model === undefined || !model.isFile()) return file;
   const succeeds = (change: Promise<void>): Promise<boolean> =>
     change.then(
       () => true,

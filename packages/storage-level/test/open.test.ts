@@ -4,7 +4,7 @@
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
+import { chmod, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
@@ -169,6 +169,20 @@ test("a new store may be in directories that do not exist yet", async () => {
   await makeDirectory(deep, async (path) => void synced.push(path));
   expect(synced).toHaveLength(3);
   await (await LevelStorage.open(join(location, "c", "store"))).close();
+});
+
+test.skipIf(process.platform === "win32")("only its owner can enter the directory of a store", async () => {
+  const store = join(location, "new", "store");
+  const modeAfterOpening = async () => {
+    await (await LevelStorage.open(store)).close();
+    return (await stat(store)).mode & 0o7777;
+  };
+  expect(await modeAfterOpening()).toBe(0o700);
+  await chmod(store, 0o755);
+  expect(await modeAfterOpening()).toBe(0o700);
+  // A directory that accounts share is not taken from them.
+  await chmod(store, 0o1777);
+  expect(await modeAfterOpening()).toBe(0o1777);
 });
 
 test("synced writes also work with the extra flush for macOS", async () => {

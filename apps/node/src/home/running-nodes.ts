@@ -30,7 +30,7 @@ const FOLDER = "running";
 export function announce(record: Omit<RunningRecord, "pid" | "processStart">, home = homeFolder()): void {
   const { pid } = process;
   const folder = join(home, FOLDER);
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const { file, record } of read(folder)) if (!isAlive(record)) rmSync(file, { force: true });
   const file = join(folder, `${pid}.json`);
   writeFileSync(file, `${JSON.stringify({ pid, processStart: processStartOf(pid), ...record })}\n`);

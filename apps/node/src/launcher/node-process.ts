@@ -51,7 +51,7 @@ export class NodeProcess extends ServerProcess {
       data: made.data,
       listen: { port },
     };
-    await writeFile(made.config, JSON.stringify(config, undefined, 2));
+    await writeFile(made.config, JSON.stringify(config, undefined, 2), { mode: 0o600 });
     return made;
   }
 

@@ -25,7 +25,7 @@ export class RecordFile implements RecordStore {
 
   async save(text: string): Promise<void> {
     const temporary = `${this.#path}.new`;
-    await writeFile(temporary, text);
+    await writeFile(temporary, text, { mode: 0o600 });
     await renameDurably(temporary, this.#path);
   }
 }

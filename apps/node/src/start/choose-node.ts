@@ -47,6 +47,7 @@ export async function openChosenNode(choice: StartChoice): Promise<OpenedNode> {
     return openIn(folder, await targetOf(choice, [folder]), choice);
   }
   const home = homeFolder();
+  await makeDirectory(home);
   const existing = await nodesIn(home);
   const folders = existing.map((node) => node.folder);
   const target = await targetOf(choice, folders);
@@ -147,11 +148,10 @@ async function newNode(
 
 /** Creates a folder that no other process creates at the same time. */
 async function newFolder(home: string, { freeNumber }: ClusterToJoin): Promise<string> {
-  await makeDirectory(home);
   for (let number = freeNumber; ; number++) {
     const folder = join(home, `node-${number}`);
     try {
-      await mkdir(folder);
+      await mkdir(folder, { mode: 0o700 });
       await syncDirectory(home);
       return folder;
     } catch (error) {

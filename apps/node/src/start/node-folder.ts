@@ -3,8 +3,9 @@
  * `khonsu serve --config` accepts the same file, so a user can later run the same node with it. Settings that
  * all nodes of a cluster must share belong there as well.
  */
-import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { makeDirectory } from "@khonsu/storage-level/internal";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { Document } from "yaml";
 import { namesOf } from "../deprecated.ts";
@@ -104,7 +105,7 @@ export async function createNode(
   const settings = new Document(given);
   settings.commentBefore =
     " Made by khonsu start. The same node runs with khonsu serve --config and the path of this file.";
-  await mkdir(folder, { recursive: true });
+  await makeDirectory(folder);
   if (secret !== undefined) await writeSecret(join(folder, SECRET_FILE), secret);
   await write(folder, settings);
 }
@@ -150,7 +151,7 @@ async function read(folder: string): Promise<Document> {
 /** The old file stays until the new one is complete. */
 async function write(folder: string, settings: { toString(): string }): Promise<void> {
   const file = join(folder, CONFIG_FILE);
-  await writeFile(`${file}.new`, settings.toString());
+  await writeFile(`${file}.new`, settings.toString(), { mode: 0o600 });
   await rename(`${file}.new`, file);
 }
 

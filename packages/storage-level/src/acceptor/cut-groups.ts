@@ -70,7 +70,7 @@ async function save(location: string, groups: Names): Promise<void> {
   const path = join(location, NAME);
   if (groups.length === 0) await rm(path, { force: true });
   else {
-    const file = await open(`${path}.new`, "w");
+    const file = await open(`${path}.new`, "w", 0o600);
     try {
       await file.writeFile(`${JSON.stringify({ version: VERSION, groups })}\n`);
       await file.sync();

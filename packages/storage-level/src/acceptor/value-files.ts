@@ -125,7 +125,7 @@ export class ValueFiles implements LevelDatabase {
     await this.#database.advanceFormat();
     const nameFor = (put: Put) => nameOf(hex(put.key), numbers.get(put)!);
     const write = (put: Put) =>
-      writeFile(join(this.#location, nameFor(put)), put.value, { flag: "wx", flush: true });
+      writeFile(join(this.#location, nameFor(put)), put.value, { flag: "wx", flush: true, mode: 0o600 });
     try {
       for (let from = 0; from < puts.length; from += OPEN_FILES_MAX)
         for (const result of await Promise.allSettled(puts.slice(from, from + OPEN_FILES_MAX).map(write)))

@@ -4,7 +4,7 @@
  * written bytes.
  */
 import { close, constants, fdatasync, fstatSync, openSync, write } from "node:fs";
-import { mkdir, open } from "node:fs/promises";
+import { chmod, mkdir, open, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /** The number of bytes by which the file grows. */
@@ -20,7 +20,7 @@ export class DurableFile {
 
   /** Opens the file at `path` for reading and writing, or creates it. */
   constructor(path: string, stepBytes = ROOM_BYTES) {
-    this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT | DSYNC, 0o644);
+    this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT | DSYNC, 0o600);
     this.#stepBytes = stepBytes;
     // A step that a crash has interrupted is repeated, so that acknowledged bytes lie in whole steps (AL-8).
     this.#room = Math.floor(fstatSync(this.#file).size / stepBytes) * stepBytes;
@@ -67,12 +67,25 @@ export class DurableFile {
 /**
  * Creates the directory at `path` and its parents, unless they exist. They are durable when this resolves.
  * Otherwise a crash could lose a new directory and everything in it.
+ *
+ * Only its owner can enter the directory afterwards, even if it existed. That is what protects the files of
+ * LevelDB, whose own permissions follow the umask.
  */
 export async function makeDirectory(path: string, sync = syncDirectory): Promise<void> {
-  const first = await mkdir(path, { recursive: true });
-  if (first === undefined) return;
+  const first = await mkdir(path, { recursive: true, mode: 0o700 });
+  if (first === undefined) return closeToOthers(path);
   const top = dirname(resolve(first));
   for (let created = resolve(path); created !== top; created = dirname(created)) await sync(dirname(created));
+}
+
+/** The sticky bit marks a directory that accounts share on purpose, such as `/tmp`. */
+const STICKY = 0o1000;
+
+async function closeToOthers(path: string): Promise<void> {
+  const { mode } = await stat(path);
+  if ((mode & 0o077) === 0 || (mode & STICKY) !== 0) return;
+  // A mounted volume may belong to another account, or have no permissions at all.
+  await chmod(path, mode & 0o7700).catch(() => {});
 }
 
 /** Syncs the directory at `path`, so that new files survive a crash. */

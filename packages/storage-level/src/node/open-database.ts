@@ -60,13 +60,14 @@ export async function openSynced(location: string): Promise<LevelDatabase> {
 }
 
 async function openLevel(location: string, tuning?: typeof LOG_TUNING): Promise<OpenLevel> {
+  // This comes first, since a new `ClassicLevel` creates a missing directory itself, open to all accounts.
+  await makeDirectory(location).catch(failToOpen(location));
   const level = new ClassicLevel<Uint8Array, Uint8Array>(location, {
     keyEncoding: "view",
     valueEncoding: "view",
     ...tuning,
   });
   try {
-    await makeDirectory(location);
     await level.open();
   } catch (error) {
     throw openFailure(location, error);

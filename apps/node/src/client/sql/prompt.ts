@@ -133,7 +133,7 @@ function readHistory(): string[] {
 /** Statements may hold what is nobody else's business. A history that cannot be written is no fault. */
 function writeHistory(history: readonly string[]): void {
   try {
-    mkdirSync(homeFolder(), { recursive: true });
+    mkdirSync(homeFolder(), { recursive: true, mode: 0o700 });
     writeFileSync(historyFile(), `${history.join("\n")}\n`, { mode: 0o600 });
   } catch {}
 }

@@ -143,7 +143,7 @@ function endOf(prefix: string | undefined): string | undefined {
 async function begin(directory: string, selection: Head["selection"]): Promise<readonly Entry[]> {
   let found: readonly Entry[] = [];
   try {
-    await mkdir(directory, { recursive: true });
+    await mkdir(directory, { recursive: true, mode: 0o700 });
     const { head, entries } = await readList(directory);
     if (JSON.stringify(head.selection) !== JSON.stringify(selection)) {
       const message = `Cannot export to ${directory}: it has an export of other keys`;

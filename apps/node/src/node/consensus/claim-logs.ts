@@ -19,7 +19,7 @@ export async function claimLogs(path: string, kind: Kind): Promise<void> {
   const before = await kindAt(path);
   if (before === undefined && kind === "etcd") {
     const temporary = `${path}.new`;
-    await writeFile(temporary, `${JSON.stringify({ kind })}\n`);
+    await writeFile(temporary, `${JSON.stringify({ kind })}\n`, { mode: 0o600 });
     await renameDurably(temporary, path);
   }
   if (before === undefined || before === kind) return;
