@@ -2,11 +2,14 @@
  * The files in `deploy/` match the node: the dashboard uses existing metrics, and the configuration is valid.
  */
 import { readFileSync } from "node:fs";
+import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { readSecret } from "../src/node/config/cluster-secret.ts";
 import { loadConfig } from "../src/node/config/load.ts";
 import { NodeMetrics } from "../src/node/metrics/node-metrics.ts";
+import { checkExposure } from "../src/node/security/exposure.ts";
 import { sampleStatus } from "./page/sample-status.ts";
 
 const pathOf = (name: string) => fileURLToPath(new URL(`../deploy/${name}`, import.meta.url));
@@ -52,7 +55,7 @@ test("the dashboard queries metrics and labels that a node serves", async () => 
 });
 
 test("each container of compose.yaml has a configuration, and an address at which the others look for it", async () => {
-  const { services, volumes } = parse(textOf("compose.yaml"), { merge: true });
+  const { configs, services, volumes } = parse(textOf("compose.yaml"), { merge: true });
   const names = Object.keys(services);
   for (const [index, name] of names.entries()) {
     const { environment, stop_grace_period: grace, volumes: mounts } = services[name];
@@ -63,10 +66,15 @@ test("each container of compose.yaml has a configuration, and an address at whic
       environment: { ...environment, KHONSU_SECRET: "0123456789abcdef" },
     });
     expect(config.node).toBe(index + 1);
+    await checkExposure({ ...config, listen: { host: "0.0.0.0" } }, await readSecret(config));
+    expect(services[name].configs).toEqual([
+      { source: "tokens", target: `/etc/khonsu/${basename(config.tokens!)}` },
+    ]);
     expect(config.bootstrap?.[index]).toEqual({ node: index + 1, address: `${name}:50052` });
     expect(Number.parseInt(grace, 10) * 1000).toBeGreaterThan(config.timing.shutdownMs);
     expect(mounts).toContain(`data-${index + 1}:${config.data}`);
   }
+  expect(JSON.parse(configs.tokens.content).tokens).toHaveLength(1);
   expect(Object.keys(volumes)).toHaveLength(names.length);
 });
 

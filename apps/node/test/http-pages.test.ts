@@ -43,7 +43,7 @@ async function statuses(authorization?: string, paths = PATHS): Promise<number[]
   return (await Promise.all(responses)).map((response) => response.status);
 }
 
-test("everyone by default", async () => {
+test("everyone, if the pages are public", async () => {
   audience = "public";
   expect(await statuses()).toEqual([200, 200, 200, 200]);
 });

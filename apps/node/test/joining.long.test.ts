@@ -27,7 +27,6 @@ import { sampleStatus } from "./page/sample-status.ts";
 const directory = new TemporaryDirectory("khonsu-joining-");
 const place = (name: string) => join(directory.path, name);
 const running: OpenedNode[] = [];
-const warnings: string[] = [];
 
 beforeEach((context) => vi.stubEnv("KHONSU_HOME", place(`home-${context.task.id}`)));
 afterEach(async () => {
@@ -39,8 +38,7 @@ afterAll(() => directory[Symbol.dispose]());
 
 async function start(choice: Partial<StartChoice>): Promise<OpenedNode> {
   const any = { data: undefined, join: undefined, host: undefined, port: undefined, settings: [] };
-  const onWarning = (message: string) => warnings.push(message);
-  const opened = await openChosenNode({ ...any, onWarning, ...choice });
+  const opened = await openChosenNode({ ...any, ...choice });
   running.push(opened);
   return opened;
 }
@@ -124,11 +122,6 @@ test("on one machine a node inherits the security settings of the one that it jo
   await second.node.ready();
   expect(second.config).toMatchObject({ tokens: place("tokens.json"), pages: "nobody" });
   expect(second.node.node).toBe(2);
-  // A node on another machine cannot inherit them, and would accept every client.
-  vi.stubEnv("KHONSU_HOME", place("elsewhere"));
-  expect(warnings).toEqual([]);
-  await start({ join: address, settings: [`secret=${first.secret!.texts[0]}`] });
-  expect(warnings).toEqual([expect.stringContaining("ANYBODY WHO REACHES THIS NODE")]);
 });
 
 test("a node joins a cluster that uses TLS and disables its pages", async () => {
@@ -244,11 +237,9 @@ test("the output has the command that joins from another machine", () => {
 
 test("the command that joins from another machine has the client authentication settings", () => {
   const tls = { certificate: "c", key: "k", peerCa: "p", clientCa: "a" };
-  const config = { listen: { host: "10.0.0.1" }, tls, tokens: "t", pages: "clients" } as const;
+  const config = { listen: { host: "10.0.0.1" }, tls, tokens: "t", pages: "nobody" } as const;
   const parts = { command: "khonsu", status: sampleStatus(1), folder: "f", isFound: true, secret: undefined };
-  expect(welcome({ ...parts, config })).toMatch(
-    /start --join .*tls\.clientCa=\S+ --tokens tokens\.json --set pages=clients\n/,
-  );
+  expect(welcome({ ...parts, config })).toMatch(/start --join .*tls\.clientCa=\S+ --set pages=nobody\n/);
 });
 
 test("a node joins a cluster with mutual TLS and tokens, given only its own certificate", async () => {

@@ -19,10 +19,7 @@ const directory = new TemporaryDirectory("khonsu-start-");
 afterAll(() => directory[Symbol.dispose]());
 const place = (name: string) => join(directory.path, name);
 
-const ANY: StartChoice = {
-  ...{ data: undefined, join: undefined, host: undefined, port: undefined, settings: [] },
-  onWarning: () => {},
-};
+const ANY: StartChoice = { data: undefined, join: undefined, host: undefined, port: undefined, settings: [] };
 
 test("the home folder follows the system's convention, unless another one is named", () => {
   expect(homeFolder({ XDG_DATA_HOME: "/data" }, "linux")).toBe("/data/khonsu");

@@ -200,6 +200,29 @@ describe("the token file", () => {
     own.close();
   });
 
+  test.each([
+    ["is emptied", "", []],
+    ["has only white space", " \n", []],
+    ["keeps a comma after a removal", `{ "tokens": [{ "name": "a", "token": "${TOKEN}" },] }`, ["a"]],
+    [
+      "has an entry in a comment",
+      `{ "tokens": [\n// { "name": "a", "token": "${TOKEN}" },\n{ "name": "b", "token": "${TOKEN}-b" }] }`,
+      ["b"],
+    ],
+  ])("that %s admits only the tokens that it still lists", async (_, text, names) => {
+    const entries = [
+      { name: "a", token: TOKEN },
+      { name: "b", token: `${TOKEN}-b` },
+    ];
+    write(JSON.stringify({ tokens: entries }));
+    const own = new TokenFile({ path, pollMs: 10 });
+    onTestFinished(() => own.close());
+    write(text);
+    await expect
+      .poll(() => entries.flatMap(({ token }) => own.authenticate(token)?.name ?? []))
+      .toEqual(names);
+  });
+
   test("that keeps its size and its time of modification is read again", async () => {
     const change = (token: string) => {
       writeFileSync(path, JSON.stringify({ tokens: [{ name: "a", token }] }));

@@ -14,7 +14,7 @@ import {
 } from "@khonsu/app/internal";
 import type { ShardAccess } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
-import { connectionOf, type StreamRoutes } from "@khonsu/transport-connect/internal";
+import type { StreamRoutes } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
@@ -24,6 +24,7 @@ import { AppLog } from "./app-log.ts";
 import { appRoute } from "./app-route.ts";
 import { AppSocket, type AppSocketOptions } from "./app-socket.ts";
 import { CallerLimits } from "./caller-limits.ts";
+import { sourceOf } from "./callers.ts";
 import { Deployments } from "./deployments.ts";
 import { keySourceOf } from "./key-sources.ts";
 import { loadApp } from "./load-app.ts";
@@ -178,7 +179,7 @@ export class AppHost {
       addSocket: ({ sockets }) =>
         sockets.set(
           SOCKET_PATH,
-          (request) => (stream) => new AppSocket(stream, connectionOf(request), options),
+          (request) => (stream) => new AppSocket(stream, sourceOf(request, access), options),
         ),
     };
   }

@@ -6,12 +6,12 @@
 import { CallError, type CallErrorCode, type CallRequest } from "@khonsu/app";
 import { CALL_ID_HEADER, errorCodeOf, errorReply } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
-import { connectionOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
+import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import { BEARER_CHALLENGE, bearerTokenOf } from "../node/http/http-access.ts";
 import { ACTING_USER_HEADER, APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
 import { actingCaller } from "./acting-user.ts";
-import { type CallerOptions, type Identity, identify, unknownToken } from "./callers.ts";
+import { type CallerOptions, type Identity, identify, sourceOf, unknownToken } from "./callers.ts";
 
 export interface AppRouteOptions extends CallerOptions {
   readonly settings: AppSettings;
@@ -85,7 +85,7 @@ async function replyTo(name: string, request: NodeRequest, options: AppRouteOpti
 }
 
 async function identityOf(request: NodeRequest, options: CallerOptions): Promise<Identity> {
-  const identity = await identify(bearerTokenOf(request), connectionOf(request), options);
+  const identity = await identify(bearerTokenOf(request), sourceOf(request, options.access), options);
   // The header has another scheme, or is malformed.
   if (identity.caller.kind === "anonymous" && request.headers.authorization !== undefined)
     throw unknownToken();

@@ -14,7 +14,6 @@ import {
 } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import {
-  type ConnectionInfo,
   IdleTimer,
   type MessageStream,
   NO_HANDLERS,
@@ -23,7 +22,7 @@ import {
   SendQueue,
 } from "@khonsu/transport-connect/internal";
 import type { AppRouteOptions } from "./app-route.ts";
-import type { Identity } from "./callers.ts";
+import type { CallSource, Identity } from "./callers.ts";
 import { argumentsIn, type CallOptions, SocketCalls } from "./socket-calls.ts";
 import { SocketLimits } from "./socket-limits.ts";
 import { SocketSubscriptions, type SubscriptionOptions } from "./socket-subscriptions.ts";
@@ -55,9 +54,9 @@ export class AppSocket {
   #isPaused = false;
   #isEnded = false;
 
-  constructor(stream: MessageStream, connection: ConnectionInfo, options: AppSocketOptions) {
+  constructor(stream: MessageStream, source: CallSource, options: AppSocketOptions) {
     this.#stream = stream;
-    this.#limits = new SocketLimits(connection, options, systemRuntime);
+    this.#limits = new SocketLimits(source, options, systemRuntime);
     this.#options = options;
     this.#unsent = new SendQueue({
       frameBytes: MESSAGE_LENGTH_MAX,

@@ -1,7 +1,7 @@
 /** Establishes who calls the app, over HTTP or a WebSocket. */
 import { CallError, type Caller } from "@khonsu/app";
 import { codeOf } from "@khonsu/core/errors";
-import type { ConnectionInfo } from "@khonsu/transport-connect/internal";
+import { connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import type { CallerLimits } from "./caller-limits.ts";
 import type { Users } from "./users.ts";
@@ -21,6 +21,20 @@ export interface CallerOptions {
   readonly users: Users | undefined;
 }
 
+/** Where a call comes from. A WebSocket keeps this instead of its request. */
+export interface CallSource {
+  /** The network address, without the port. */
+  readonly address: string;
+  /** False if the caller lacks a required certificate, or is a visitor (CL-15). */
+  readonly mayBeClient: boolean;
+}
+
+export function sourceOf(request: NodeRequest, { needsCertificate, visitors }: HttpAccess): CallSource {
+  const { isClient, remote } = connectionOf(request);
+  const mayBeClient = (isClient || !needsCertificate) && !visitors?.includes(request);
+  return { address: remote.replace(/:\d+$/, ""), mayBeClient };
+}
+
 const always = () => true;
 
 /**
@@ -30,28 +44,24 @@ const always = () => true;
  */
 export async function identify(
   token: string | undefined,
-  connection: ConnectionInfo,
+  source: CallSource,
   options: CallerOptions,
 ): Promise<Identity> {
   try {
-    return await identityOf(token, connection, options);
+    return await identityOf(token, source, options);
   } catch (error) {
-    if (codeOf(error) === "KHONSU_UNAUTHENTICATED") options.limits.countRefusal(addressOf(connection));
+    if (codeOf(error) === "KHONSU_UNAUTHENTICATED") options.limits.countRefusal(source.address);
     throw error;
   }
 }
 
-export function addressOf({ remote }: ConnectionInfo): string {
-  return remote.replace(/:\d+$/, "");
-}
-
 async function identityOf(
   token: string | undefined,
-  connection: ConnectionInfo,
-  { access: { authenticator, needsCertificate }, users }: CallerOptions,
+  { address, mayBeClient }: CallSource,
+  { access: { authenticator }, users }: CallerOptions,
 ): Promise<Identity> {
   const isUser = token !== undefined && users !== undefined;
-  if (!needsCertificate || connection.isClient) {
+  if (mayBeClient) {
     const principal = authenticator?.authenticate(token);
     if (principal !== undefined) {
       const { name, isReadOnly } = principal;
@@ -68,8 +78,7 @@ async function identityOf(
     if (authenticator === undefined && !isUser)
       return { caller: { kind: "client", name: "", isReadOnly: false }, account: undefined, isValid: always };
   }
-  if (token === undefined)
-    return { caller: { kind: "anonymous" }, account: addressOf(connection), isValid: always };
+  if (token === undefined) return { caller: { kind: "anonymous" }, account: address, isValid: always };
   if (!isUser) throw unknownToken();
   const { isValid, user } = await users.authenticate(token);
   return { caller: { kind: "user", user }, account: `user ${user.id}`, isValid };

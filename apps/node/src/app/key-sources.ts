@@ -45,6 +45,8 @@ function publishedKey(jwk: JWK): UserKey {
 async function readKeyFile({ algorithms, keyFile }: UserSettings): Promise<UserKey[]> {
   try {
     const text = (await readText(keyFile!)).trim();
+    // Removing the last key withdraws it like any other. An error would leave it in use.
+    if (text === "") return [];
     if (algorithms[0]!.startsWith("HS")) return [fileKey(text, secretOf(text, algorithms))];
     // Of a certificate chain only the first key counts, or its CA could sign tokens.
     const blocks = text.match(PUBLIC_KEY) ?? [];

@@ -1,8 +1,7 @@
 /** AP-34: limits what one WebSocket can make the node do without a call: check tokens, and answer pings. */
 import { CallError } from "@khonsu/app";
 import type { Runtime } from "@khonsu/core";
-import type { ConnectionInfo } from "@khonsu/transport-connect/internal";
-import { addressOf, type CallerOptions, type Identity, identify } from "./callers.ts";
+import { type CallerOptions, type CallSource, type Identity, identify } from "./callers.ts";
 
 /** These are not counted for the address, so that no client loses its connection by the pings of others. */
 const OWN_PINGS_PER_SECOND = 4;
@@ -13,18 +12,14 @@ const SECOND_MS = 1000;
 const PAUSE_MS = 100;
 
 export class SocketLimits {
-  readonly #connection: ConnectionInfo;
+  readonly #source: CallSource;
   readonly #options: CallerOptions;
   readonly #runtime: Pick<Runtime, "now" | "schedule">;
   #pingCount = 0;
   #countedSince = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    connection: ConnectionInfo,
-    options: CallerOptions,
-    runtime: Pick<Runtime, "now" | "schedule">,
-  ) {
-    this.#connection = connection;
+  constructor(source: CallSource, options: CallerOptions, runtime: Pick<Runtime, "now" | "schedule">) {
+    this.#source = source;
     this.#options = options;
     this.#runtime = runtime;
   }
@@ -32,7 +27,7 @@ export class SocketLimits {
   /** The caller of a token, or the error for its items. */
   async identify(token: string | undefined): Promise<Identity | CallError> {
     try {
-      return await identify(token, this.#connection, this.#options);
+      return await identify(token, this.#source, this.#options);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.code !== "KHONSU_UNAUTHENTICATED")
@@ -45,6 +40,6 @@ export class SocketLimits {
     const now = this.#runtime.now();
     if (now - this.#countedSince >= SECOND_MS) [this.#countedSince, this.#pingCount] = [now, 0];
     if (++this.#pingCount <= OWN_PINGS_PER_SECOND) return true;
-    return this.#options.limits.admitsPing(addressOf(this.#connection));
+    return this.#options.limits.admitsPing(this.#source.address);
   }
 }

@@ -6,6 +6,7 @@
 import type { ClientTls } from "@khonsu/transport-connect";
 import { CommandError } from "../failure.ts";
 import { type ConnectionFlags, DEFAULT_ADDRESSES } from "../flags/options.ts";
+import { tokenHere } from "../home/node-token.ts";
 import { addressesHere } from "../home/running-nodes.ts";
 import { readText } from "../read-text.ts";
 
@@ -20,9 +21,10 @@ export interface Connection {
 
 /** @throws CommandError if a file cannot be read */
 export async function connectionOf(flags: ConnectionFlags): Promise<Connection> {
+  const addresses = addressesOf(flags.address);
   return {
-    addresses: addressesOf(flags.address),
-    token: await tokenOf(flags),
+    addresses,
+    token: (await tokenOf(flags)) ?? tokenHere(addresses),
     tls: await tlsOf(flags),
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1000,
   };

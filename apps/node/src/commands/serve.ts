@@ -11,7 +11,10 @@ interface ServeFlags {
 const SHORTHANDS: Readonly<Record<string, readonly [setting: string, description: string]>> = {
   node: ["node", "the number of this node"],
   data: ["data", "data directory"],
-  host: ["listen.host", "the interface to listen on"],
+  host: [
+    "listen.host",
+    "the interface to listen on; beyond loopback the node needs tokens and a secret, certificates, or --set open=true",
+  ],
   port: ["listen.port", "the port to listen on (default: 50051 + node)"],
   join: ["join", "members of the cluster to join, as node@host:port, separated by commas"],
   app: ["app.module", "JavaScript or TypeScript module with the functions that the node runs"],

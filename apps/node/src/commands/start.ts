@@ -48,7 +48,7 @@ export function startCommand(): Command {
     .addOption(
       new Option(
         "--host <address>",
-        "host name or address at which other machines reach the node (default: loopback only)",
+        "host name or address at which other machines reach the node (default: loopback only); clients then need a token, which is created unless --tokens is given",
       ).env("KHONSU_LISTEN_HOST"),
     )
     .addOption(
@@ -84,6 +84,7 @@ async function start(flags: StartFlags): Promise<void> {
     { openChosenNode },
     { runUntilStopped },
     { addressesHere, announceNode },
+    { hasToken },
     { commandName },
     { welcome },
     { setV8Flags },
@@ -91,13 +92,14 @@ async function start(flags: StartFlags): Promise<void> {
     import("../start/choose-node.ts"),
     import("../server/run-until-stopped.ts"),
     import("../home/running-nodes.ts"),
+    import("../home/node-token.ts"),
     import("../start/command-name.ts"),
     import("../start/welcome.ts"),
     import("../node/v8-flags.ts"),
   ]);
   setV8Flags();
   const onWarning = (message: string) => process.stderr.write(`khonsu: ${message}\n`);
-  const opened = await openChosenNode({ data, join, host, port, settings, onWarning });
+  const opened = await openChosenNode({ data, join, host, port, settings });
   const { config, folder, node, secret } = opened;
   announceNode(opened);
   const waiting = setTimeout(() => {
@@ -110,7 +112,16 @@ async function start(flags: StartFlags): Promise<void> {
     const isFound = addressesHere().includes(node.address);
     const hasOwnFolder = data !== undefined;
     process.stdout.write(
-      welcome({ command: commandName(), status, folder, hasOwnFolder, isFound, config, secret }),
+      welcome({
+        command: commandName(),
+        status,
+        folder,
+        hasOwnFolder,
+        hasToken: hasToken(folder),
+        isFound,
+        config,
+        secret,
+      }),
     );
   });
 }

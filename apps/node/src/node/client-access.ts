@@ -87,7 +87,7 @@ export function authenticatorOf(
   const file = new TokenFile({
     path: tokens,
     onFailure: (err) =>
-      log.error({ err }, "the changed token file cannot be used; the previous tokens remain valid"),
+      log.error({ err }, "the changed token file cannot be used; tokens that were not removed remain valid"),
   });
   closers.defer(() => file.close());
   return file;

@@ -45,7 +45,7 @@ function isHidden(advertised: string, own: string): boolean {
 
 /** Whether only programs on this machine reach the host. */
 export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^(::ffff:)?127\./i.test(host);
+  return host === "localhost" || host === "::1" || /^(::ffff:)?127(\.\d+){1,3}$/i.test(host);
 }
 
 /** Puts IPv6 addresses into brackets. */

@@ -33,6 +33,7 @@ import {
   shardTransport,
   startServer,
   type TlsIdentity,
+  type TokenFile,
 } from "@khonsu/transport-connect/internal";
 import type { AppHost } from "../app/app-host.ts";
 import { JobHealth } from "../app/job-health.ts";
@@ -58,11 +59,12 @@ import { PeerAddresses } from "../node/peer-addresses.ts";
 import { RecordFile } from "../node/record-file.ts";
 import { ResourceGuard, withResourceGuard } from "../node/resource-guard.ts";
 import type { RunningNode } from "../node/running-node.ts";
+import { authenticatesPeers, checkExposure } from "../node/security/exposure.ts";
 import { HostCheck } from "../node/security/host-check.ts";
-import { authenticatesPeers, isOpenToPeers, OPEN_TO_PEERS } from "../node/security/open-to-peers.ts";
 import { rankOf } from "../node/security/request-rank.ts";
 import { SecretReloader } from "../node/security/secret-reloader.ts";
 import { TlsReloader } from "../node/security/tls-reloader.ts";
+import { Visitors } from "../node/security/visitors.ts";
 import { limited } from "../node/size-limit.ts";
 import { VERSION } from "../node/version.ts";
 import { dataRoute } from "../page/data/data-route.ts";
@@ -104,6 +106,8 @@ export class KhonsuNode implements RunningNode {
   readonly #resources: ResourceGuard;
   readonly #startedAt = Date.now();
   #peers: PeerNetwork | undefined;
+  #secret: ClusterSecret | undefined;
+  #tokens: TokenFile | undefined;
   #server: RunningServer | undefined;
   #member: ClusterMember | undefined;
   #comparison: ReplicaComparison | undefined;
@@ -182,16 +186,12 @@ export class KhonsuNode implements RunningNode {
     await this.#onOwned?.();
     const tls = await readIdentity(this.#config.tls);
     const secret = await readSecret(this.#config);
-    if (this.#config.users !== undefined && !authenticatesPeers(this.#config, secret)) {
-      const why = "without a cluster secret or tls.peerCa, any user could join as a node and read everything";
-      throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot serve users: ${why}`);
-    }
+    await checkExposure(this.#config, secret);
+    this.#secret = secret;
     this.#app = await this.#openApp();
     const peers = this.#openPeers(tls, secret);
     const member = await this.#openMember(peers);
     await this.#listen(tls, peers, member);
-    if (isOpenToPeers(this.#config, secret, this.#server!.host))
-      this.#telemetry.log.warn({ address: this.address }, OPEN_TO_PEERS);
     if (tls !== undefined) this.#keepTls(tls, peers);
     this.#keepSecret(secret, peers);
     this.#peerAddresses = new PeerAddresses(seedsOf(this.#config), member.record.current.addresses);
@@ -350,7 +350,10 @@ export class KhonsuNode implements RunningNode {
   #keepSecret(secret: ClusterSecret | undefined, peers: PeerNetwork): void {
     const config = this.#config;
     if (config.secretFile === undefined || config.secret !== undefined) return;
-    const onRenewed = (renewed: ClusterSecret | undefined): void => peers.renewSecret(renewed);
+    const onRenewed = (renewed: ClusterSecret | undefined): void => {
+      this.#secret = renewed;
+      peers.renewSecret(renewed);
+    };
     const renewal = new SecretReloader({ config, secret, log: this.#telemetry.log, onRenewed });
     this.#reloaded.set("cluster secret", renewal);
     this.#closers.defer(renewal.start());
@@ -444,7 +447,7 @@ export class KhonsuNode implements RunningNode {
       }),
       tls,
       secret,
-      introduce: () => introductionTo(this.#config, this.#member?.directory.state),
+      introduce: () => introductionTo(this.#config, this.#member?.directory.state, this.#tokens),
       limits: { messageBytesMax: messageBytesMax(this.#config), queueBytesMax: limits.peerQueueBytes },
       onMessage: (_from, group, message) => this.#groups.receive(group, message),
       onCall: (from, channel, body) => this.#respond(from, channel, body),
@@ -566,6 +569,7 @@ export class KhonsuNode implements RunningNode {
     const { limits, listen } = this.#config;
     const { log, metrics } = this.#telemetry;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
+    this.#tokens = authenticator;
     if (authenticator !== undefined) this.#reloaded.set("tokens", authenticator);
     const clients = clientAccess(
       this.#config,
@@ -575,7 +579,9 @@ export class KhonsuNode implements RunningNode {
       authenticator,
       this.#resources,
     );
-    const access = { authenticator, needsCertificate: tls?.clientCa !== undefined };
+    const hasVisitors = this.#app !== undefined && authenticator === undefined;
+    const visitors = hasVisitors ? new Visitors(this.#config) : undefined;
+    const access = { authenticator, needsCertificate: tls?.clientCa !== undefined, visitors };
     const flights = flightAccess({
       session: () => this.session(),
       access,
@@ -613,7 +619,13 @@ export class KhonsuNode implements RunningNode {
       },
       http,
       rankOf: (request) => rankOf(request, access),
-      screen: new HostCheck({ config: this.#config, access, log, now: systemRuntime.now }).screen,
+      screen: new HostCheck({
+        config: this.#config,
+        access,
+        authenticatesPeers: () => authenticatesPeers(this.#config, this.#secret),
+        log,
+        now: systemRuntime.now,
+      }).screen,
       onFailure: (what, err) => log.warn({ what, err }, "a request could not be answered"),
     });
     const { address, problem } = ownAddress(this.#config, this.#server.port);

@@ -9,19 +9,14 @@ import { codeOf } from "@khonsu/core/errors";
 import { makeDirectory, syncDirectory } from "@khonsu/storage-level/internal";
 import { CommandError } from "../failure.ts";
 import { homeFolder } from "../home/home.ts";
+import { provideTokens, TOKENS_FILE } from "../home/node-token.ts";
 import { runningNodes } from "../home/running-nodes.ts";
+import { authenticatesClients } from "../node/security/exposure.ts";
 import { commandName } from "./command-name.ts";
 import { givenSettings } from "./given-settings.ts";
 import { checkGuards, givenGuards, guardsOf, newSecret } from "./guards.ts";
 import { type ClusterToJoin, clusterToJoin } from "./joining.ts";
-import {
-  createNode,
-  type ExistingNode,
-  isOpenToClients,
-  type NewNode,
-  nodeIn,
-  nodesIn,
-} from "./node-folder.ts";
+import { createNode, type ExistingNode, type NewNode, nodeIn, nodesIn } from "./node-folder.ts";
 import { type OpenedNode, type OpenOptions, openNode } from "./open-node.ts";
 
 export interface StartChoice extends OpenOptions {
@@ -32,11 +27,8 @@ export interface StartChoice extends OpenOptions {
    * none.
    */
   readonly join: string | true | undefined;
-  readonly onWarning: (message: string) => void;
 }
 
-const OPEN_TO_CLIENTS =
-  "ANYBODY WHO REACHES THIS NODE CAN READ AND WRITE, although the cluster requires a token or a certificate from clients: add `tokens` or `tls.clientCa` to its configuration, as on the other nodes";
 /** The port of node 1. Further nodes on a machine use the ports after it. */
 const FIRST_PORT = 50_052;
 
@@ -106,8 +98,11 @@ async function openIn(
   const existing = await nodeIn(folder);
   if (existing === undefined) {
     const node = await newNode(folder, target, options);
-    await createNode(folder, node);
-    if (target?.asksClients && isOpenToClients(node.guards)) options.onWarning(OPEN_TO_CLIENTS);
+    if (target !== undefined && lacksTokens(node, target)) {
+      await makeDirectory(folder);
+      await provideTokens(folder, target.clusterId, target.tokens);
+      await createNode(folder, { ...node, guards: { ...node.guards, tokens: TOKENS_FILE } });
+    } else await createNode(folder, node);
   } else if (isOfAnother(existing, target)) {
     const message = `The node in ${folder} belongs to a different cluster than the one to join: give another folder with --data`;
     throw new CommandError(message, { code: "KHONSU_CLUSTER_MISMATCH" });
@@ -118,6 +113,12 @@ async function openIn(
     if (codeOf(error) !== "KHONSU_STORAGE_LOCKED") throw error;
     throw allRun([{ folder, node: existing?.node ?? 1, clusterId: undefined }]);
   }
+}
+
+/** Whether the new node would serve clients that the cluster refuses. */
+function lacksTokens({ guards }: NewNode, { asksClients, tokens }: ClusterToJoin): boolean {
+  if (tokens !== undefined) return guards.tokens === undefined;
+  return asksClients === true && !authenticatesClients(guards);
 }
 
 function isOfAnother({ clusterId }: ExistingNode, target: ClusterToJoin | undefined): boolean {

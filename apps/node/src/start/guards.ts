@@ -5,13 +5,14 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { type ClusterSecret, TokenFile } from "@khonsu/transport-connect/internal";
+import { hasToken, TOKENS_FILE } from "../home/node-token.ts";
 import { isSecret, readSecret, SECRET_FORM } from "../node/config/cluster-secret.ts";
 import { NodeError } from "../node/config/errors.ts";
 import { loadConfig } from "../node/config/load.ts";
 import { fromFlags } from "../node/config/overrides.ts";
 import { readIdentity } from "../node/config/parts.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
-import { CONFIG_FILE, type Guards } from "./node-folder.ts";
+import { CONFIG_FILE, type Guards, migrateNode } from "./node-folder.ts";
 
 const SECRET_BYTES = 24;
 
@@ -25,10 +26,11 @@ export function newSecret(): ClusterSecret {
  * @throws NodeError `KHONSU_CONFIG_INVALID`
  */
 export async function givenGuards(settings: readonly string[]): Promise<Guards> {
-  const { pages, secret, secretFile, tls, tokens } = fromFlags({}, settings) as Partial<NodeConfig>;
+  const { open, pages, secret, secretFile, tls, tokens } = fromFlags({}, settings) as Partial<NodeConfig>;
   if (secret !== undefined && !isSecret(secret))
     throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot use the cluster secret: ${SECRET_FORM}`);
   return {
+    ...(open !== undefined && { open }),
     ...(pages !== undefined && { pages }),
     ...(tls !== undefined && { tls }),
     ...(tokens !== undefined && { tokens }),
@@ -50,12 +52,16 @@ export async function checkGuards({ tls, tokens }: Guards): Promise<void> {
  * @throws NodeError `KHONSU_CONFIG_INVALID`
  */
 export async function guardsOf(folder: string): Promise<Guards> {
+  await migrateNode(folder);
   const config = await loadConfig({ file: join(folder, CONFIG_FILE) });
-  const { pages, tls, tokens } = config;
+  const { open, pages, tls, tokens } = config;
+  // A new node gets a copy of the tokens that `khonsu start` has created, so that it outlives this folder.
+  const isCopied = tokens === join(folder, TOKENS_FILE) && hasToken(folder);
   return {
-    pages,
+    ...(open !== undefined && { open }),
+    ...(pages !== "clients" && { pages }),
     ...(tls !== undefined && { tls }),
-    ...(tokens !== undefined && { tokens }),
+    ...(tokens !== undefined && !isCopied && { tokens }),
     secret: await readSecret(config),
   };
 }

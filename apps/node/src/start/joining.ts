@@ -27,6 +27,8 @@ export interface ClusterToJoin {
    * Whether the cluster requires a token or a certificate from clients. Older releases do not report this.
    */
   readonly asksClients?: boolean;
+  /** The token file of the node that has responded, with digests; undefined if it has sent none. */
+  readonly tokens?: string;
   /** The settings that the new node needs to authenticate itself and its clients. */
   readonly guards: Guards;
 }

@@ -10,6 +10,7 @@ import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { Document } from "yaml";
 import { namesOf } from "../deprecated.ts";
 import { CommandError } from "../failure.ts";
+import { TOKEN_FILE, TOKENS_FILE } from "../home/node-token.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
@@ -21,17 +22,16 @@ export const CONFIG_FILE = "khonsu.config.yaml";
 
 export const SECRET_FILE = "cluster.secret";
 
+/** The first line of the configuration, which also tells its format. Format 1 had no number. */
+const HEADING = " Made by khonsu start (format 2). khonsu serve --config runs the same node with this file.";
+const HEADING_1 = "Made by khonsu start. ";
+
 /**
  * The security settings that are the same on all nodes of a cluster: the cluster secret, TLS, and client
  * authentication.
  */
-export interface Guards extends Partial<Pick<NodeConfig, "pages" | "tls" | "tokens">> {
+export interface Guards extends Partial<Pick<NodeConfig, "open" | "pages" | "tls" | "tokens">> {
   readonly secret?: ClusterSecret | undefined;
-}
-
-/** Whether every client that reaches the node is accepted. */
-export function isOpenToClients({ tls, tokens }: Pick<Guards, "tls" | "tokens">): boolean {
-  return tokens === undefined && tls?.clientCa === undefined;
 }
 
 export interface NewNode {
@@ -63,7 +63,8 @@ export async function nodeIn(folder: string): Promise<ExistingNode | undefined> 
     });
   });
   // A start that was interrupted before the configuration was complete leaves only these files.
-  if (names.every((name) => name === `${CONFIG_FILE}.new` || name === SECRET_FILE)) return undefined;
+  const early = [`${CONFIG_FILE}.new`, SECRET_FILE, TOKEN_FILE, TOKENS_FILE];
+  if (names.every((name) => early.includes(name))) return undefined;
   if (!names.includes(CONFIG_FILE)) {
     const message = `${folder} holds something other than a node that khonsu start created: give an empty folder, or one that does not exist yet. A node with its own configuration is started with khonsu serve --config`;
     throw new CommandError(message, { code: "KHONSU_CONFIG_INVALID" });
@@ -103,10 +104,28 @@ export async function createNode(
   // An invalid setting would make every later start fail.
   resolveConfig(given);
   const settings = new Document(given);
-  settings.commentBefore =
-    " Made by khonsu start. The same node runs with khonsu serve --config and the path of this file.";
+  settings.commentBefore = HEADING;
   await makeDirectory(folder);
   if (secret !== undefined) await writeSecret(join(folder, SECRET_FILE), secret);
+  await write(folder, settings);
+}
+
+/**
+ * Converts a configuration of format 1. Releases up to 0.5.0 wrote their default `pages: public` into that of
+ * each node that joined on the same machine, where it would now pass for the user's choice.
+ */
+export async function migrateNode(folder: string): Promise<void> {
+  const settings = await read(folder);
+  if (!settings.commentBefore?.includes(HEADING_1)) return;
+  settings.commentBefore = settings.commentBefore.replace(/ Made by khonsu start\. .*/, HEADING);
+  for (const value of ["public", "everybody"]) if (settings.get("pages") === value) settings.delete("pages");
+  await write(folder, settings);
+}
+
+/** Makes the node require the tokens in its folder at all later starts. */
+export async function keepTokens(folder: string): Promise<void> {
+  const settings = await read(folder);
+  settings.set("tokens", TOKENS_FILE);
   await write(folder, settings);
 }
 

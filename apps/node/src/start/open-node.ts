@@ -3,15 +3,25 @@
 import { join } from "node:path";
 import { codeOf } from "@khonsu/core/errors";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
+import { provideTokens, TOKENS_FILE } from "../home/node-token.ts";
 import { readSecret, toSecret } from "../node/config/cluster-secret.ts";
 import { loadConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import { addressOf, reachableHost } from "../node/own-address.ts";
 import type { RunningNode } from "../node/running-node.ts";
+import { authenticatesClients, needsAuthentication } from "../node/security/exposure.ts";
 import { statusPage } from "../page/serve-page.ts";
 import { startNode } from "../server/start-node.ts";
 import { givenSettings } from "./given-settings.ts";
-import { CONFIG_FILE, keepSecret, moveNode, SECRET_FILE } from "./node-folder.ts";
+import {
+  CONFIG_FILE,
+  keepSecret,
+  keepTokens,
+  migrateNode,
+  moveNode,
+  nodeIn,
+  SECRET_FILE,
+} from "./node-folder.ts";
 
 export interface OpenOptions {
   /** The address to listen on; undefined for the node's previous one. */
@@ -42,24 +52,29 @@ export async function openNode(
   options: OpenOptions,
   members?: readonly string[],
 ): Promise<OpenedNode> {
+  await migrateNode(folder);
   const settings = givenSettings(options.settings, folder);
   const loaded = await loadConfig({ file: join(folder, CONFIG_FILE), flags: settings });
-  const { config, given } = withOwnSecret(loaded, folder);
+  const host = options.host ?? loaded.listen.host;
+  const needsToken =
+    !authenticatesClients(loaded) && (await needsAuthentication({ ...loaded, listen: { host } }));
+  const guarded = needsToken ? { ...loaded, tokens: join(folder, TOKENS_FILE) } : loaded;
+  const { config, given } = withOwnSecret(guarded, folder);
+  const onOwned = async (): Promise<void> => {
+    if (given !== undefined) await keepSecret(folder, given);
+    if (needsToken) await provideTokens(folder, (await nodeIn(folder))?.clusterId);
+  };
   const others = members?.filter((member) => !member.startsWith(`${config.node}@`)) ?? [];
   const seeds = others.length === 0 ? undefined : { bootstrap: undefined, join: others };
-  const host = options.host ?? config.listen.host;
   const first = options.port ?? config.listen.port!;
   for (let port = first; ; port++) {
     const advertise = config.advertise ?? addressOf(reachableHost(host), port);
     try {
       const node = await startNode(
         { ...config, ...seeds, data: folder, listen: { host, port }, advertise },
-        {
-          isProcess: true,
-          pages: [statusPage()],
-          onOwned: async () => given && keepSecret(folder, given),
-        },
+        { isProcess: true, pages: [statusPage()], onOwned },
       );
+      if (needsToken) await keepTokens(folder);
       await moveNode(folder, host, port);
       return {
         folder,

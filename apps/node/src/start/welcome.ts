@@ -2,11 +2,14 @@
  * The text that `khonsu start` prints once the node serves: where everything is, which failures the cluster
  * survives, and which commands to try next.
  */
+
+import { join } from "node:path";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
+import { TOKEN_FILE } from "../home/node-token.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import { bareHost, isLoopback } from "../node/own-address.ts";
-import { isOpenToClients } from "./node-folder.ts";
+import { authenticatesClients, authenticatesPeers } from "../node/security/exposure.ts";
 
 export interface WelcomeParts {
   /** The command that runs this program. */
@@ -15,9 +18,12 @@ export interface WelcomeParts {
   readonly folder: string;
   /** Whether `--data` chose the folder. Default: false. */
   readonly hasOwnFolder?: boolean;
+  /** Whether the folder has a token that `khonsu start` has created. Default: false. */
+  readonly hasToken?: boolean;
   /** Whether commands find the node without options. */
   readonly isFound: boolean;
-  readonly config: Pick<NodeConfig, "listen" | "tls" | "tokens"> & Partial<Pick<NodeConfig, "pages">>;
+  readonly config: Pick<NodeConfig, "listen" | "open" | "tls" | "tokens"> &
+    Partial<Pick<NodeConfig, "pages">>;
   readonly secret: ClusterSecret | undefined;
 }
 
@@ -39,10 +45,11 @@ export function welcome(parts: WelcomeParts): string {
     `  Status  ${statusPage(config, address)}`,
     `  Safety  ${survival(status)}`,
     ...(access === undefined ? [] : [`  Access  ${access}`]),
+    ...(parts.hasToken ? [`  Token   ${join(folder, TOKEN_FILE)}, for programs and the status page`] : []),
     "",
     "Next, in another terminal:",
     ...commands.map(([line, what]) => `  ${line.padEnd(width)}  ${what}`),
-    ...credentials(config),
+    ...credentials(parts),
     "",
     isLocal
       ? `Other machines reach a node that is started with --host and the address of its machine.`
@@ -59,18 +66,18 @@ function statusPage({ pages, tls }: WelcomeParts["config"], address: string): st
 
 function nextCommands({ command, config, status, isFound }: WelcomeParts): [line: string, what: string][] {
   const option = isFound ? "" : ` --address ${status.address}`;
-  const join = `${command} start --join${isFound ? "" : ` ${status.address}`}`;
+  const joining = `${command} start --join${isFound ? "" : ` ${status.address}`}`;
   if (membersOf(status) > 1) {
     const look: [string, string] =
       config.pages === "nobody"
         ? [`${command} scan --keys${option}`, "what is stored"]
         : [`${command} status${option}`, "all nodes, and their data"];
-    return [look, [join, "one more node"]];
+    return [look, [joining, "one more node"]];
   }
   return [
     [`echo '{"id": 1, "name": "Ada"}' | ${command} put people -${option}`, "writes a table of one row"],
     [`${command} get people${option}`, "prints it"],
-    [join, "a second node on this machine"],
+    [joining, "a second node on this machine"],
   ];
 }
 
@@ -91,11 +98,11 @@ function membersOf({ members }: NodeStatus): number {
 }
 
 /** The options that commands need to authenticate. */
-function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
+function credentials({ config: { tls, tokens }, hasToken }: WelcomeParts): string[] {
   const options = [
     ...(tls === undefined ? [] : ["--ca"]),
     ...(tls?.clientCa === undefined ? [] : ["--certificate", "--key"]),
-    ...(tokens === undefined ? [] : ["--token-file"]),
+    ...(tokens === undefined || hasToken ? [] : ["--token-file"]),
   ];
   return options.length === 0
     ? []
@@ -104,14 +111,14 @@ function credentials({ tls, tokens }: WelcomeParts["config"]): string[] {
 
 /** The command that joins the cluster from another machine, with its credentials. */
 function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
-  const { pages = "public", tls, tokens } = config;
-  // Without the settings for clients, the new node would serve the cluster's data to everybody.
+  const { open, pages = "clients", tls } = config;
+  // The new node gets the tokens from the cluster.
   const command = [
     `khonsu start --join ${status.address}`,
     tls === undefined ? "" : CERTIFICATES,
     tls?.clientCa === undefined ? "" : " --set tls.clientCa=clients-authority.pem",
-    tokens === undefined ? "" : " --tokens tokens.json",
-    pages === "public" ? "" : ` --set pages=${pages}`,
+    open === true ? " --set open=true" : "",
+    pages === "clients" ? "" : ` --set pages=${pages}`,
   ].join("");
   if (secret === undefined) return command;
   const [text] = secret.texts;
@@ -122,9 +129,8 @@ function joinFromElsewhere({ config, secret, status }: WelcomeParts): string {
 
 /** The access that anyone who reaches the node has; undefined if there is none. */
 function openAccess({ config, secret, status }: WelcomeParts): string | undefined {
-  const { tls } = config;
-  const isOpenToNodes = (secret === undefined || secret.isOptional) && tls?.peerCa === undefined;
-  if (!isOpenToClients(config) && !isOpenToNodes) return undefined;
+  const isOpenToNodes = !authenticatesPeers(config, secret);
+  if (authenticatesClients(config) && !isOpenToNodes) return undefined;
   const may = isOpenToNodes ? "read, write and join" : "read and write";
   return `anyone who reaches ${status.address} can ${may}; docs/security.md explains how to prevent that`;
 }

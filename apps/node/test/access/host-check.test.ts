@@ -16,7 +16,7 @@ function checkOf(settings: Partial<NodeConfigInput> = {}, token?: string) {
   };
   const logged: string[] = [];
   const log = { warn: (text: unknown) => void logged.push(String(text)) };
-  const { screen } = new HostCheck({ config, access, log, now: () => 0 });
+  const { screen } = new HostCheck({ config, access, authenticatesPeers: () => true, log, now: () => 0 });
   const ask = (headers: object, url = "/status.json", socket = {}) =>
     screen({ headers, url, socket } as NodeRequest)?.message;
   return { ask, logged };
@@ -69,7 +69,7 @@ test("a page behind a proxy that replaces the host is served, and so is any name
 });
 
 test("with tokens, open pages need the node's own name or a valid token", () => {
-  const { ask } = checkOf({}, "valid");
+  const { ask } = checkOf({ pages: "public" }, "valid");
   expect(ask({ host: "page.example", authorization: "Bearer wrong" })).toContain("allowedHosts");
   expect(ask({ host: "page.example", authorization: "Bearer valid" })).toBeUndefined();
   expect(ask({ host: "page.example" }, "/grpc.health.v1.Health/Check")).toBeUndefined();

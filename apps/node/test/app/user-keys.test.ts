@@ -108,7 +108,7 @@ test("an issuer that is down gets few requests, and its known keys work for a da
   expect(node.timers.size).toBe(0);
 });
 
-test("the keys in a file rotate, and a file that cannot be used withdraws none", async () => {
+test("the keys in a file rotate, and a file that cannot be used withdraws none, unless it is empty", async () => {
   const keyFile = join(directory.path, "keys.pem");
   const write = (...keys: Key[]) =>
     writeFileSync(
@@ -122,10 +122,13 @@ test("the keys in a file rotate, and a file that cannot be used withdraws none",
   expect(await check(next)).toBe("UNAUTHENTICATED");
   write(former, next);
   expect([await check(next), await check(former)]).toEqual(["ok", "ok"]);
-  write();
+  writeFileSync(keyFile, "no key");
   await advance(2000);
   expect([verified.isValid(), users.warnings]).toEqual([true, [expect.stringContaining("users.keyFile")]]);
   write(next);
   await advance(2000);
   expect([verified.isValid(), await check(former), users.warnings]).toEqual([false, "UNAUTHENTICATED", []]);
+  write();
+  await advance(2000);
+  expect(await check(next)).toBe("UNAUTHENTICATED");
 });

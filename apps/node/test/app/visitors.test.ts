@@ -121,12 +121,12 @@ test("a flood of pings is not answered in full", async () => {
 test("each socket has a few pings of its own, whatever the others of its address send", () => {
   const limits = new CallerLimits({ callsPerSecond: 6, openCalls: 1, subscriptions: 1 }, () => 0);
   const options = { limits, access: { authenticator: undefined, needsCertificate: false }, users: undefined };
-  const pongsOf = (remote: string): number => {
-    const connection = { remote, isClient: false, isEncrypted: false, isPeer: false };
-    const socket = new SocketLimits(connection, options, { now: () => 0, schedule: () => () => {} });
+  const pongsOf = (address: string): number => {
+    const source = { address, mayBeClient: false };
+    const socket = new SocketLimits(source, options, { now: () => 0, schedule: () => () => {} });
     return Array.from({ length: 20 }).filter(() => socket.admitsPing()).length;
   };
-  expect(["a:1", "a:2", "b:1"].map(pongsOf)).toEqual([10, 4, 10]);
+  expect(["a", "a", "b"].map(pongsOf)).toEqual([10, 4, 10]);
 });
 
 test("a withdrawn key ends the subscriptions of a socket that sends nothing, and then its calls", async () => {

@@ -75,11 +75,12 @@ export async function fetchIntroduction(options: IntroductionOptions): Promise<I
   }
 }
 
-function plain({ asksClients, cluster, freeNumber, members }: Introduction): ClusterIntroduction {
+function plain({ asksClients, cluster, freeNumber, members, tokens }: Introduction): ClusterIntroduction {
   return {
     asksClients,
     cluster,
     freeNumber,
+    ...(tokens !== "" && { tokens }),
     members: members.map(({ address, node }) => ({ address, node })),
   };
 }

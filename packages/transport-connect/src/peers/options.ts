@@ -115,6 +115,8 @@ export interface ClusterIntroduction {
    * the same.
    */
   readonly asksClients: boolean;
+  /** The node's token file, with a digest in place of each token. Releases before 0.6.0 do not send it. */
+  readonly tokens?: string;
 }
 
 /** A node's persistent record of other nodes' starts. */

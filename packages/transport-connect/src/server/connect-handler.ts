@@ -106,6 +106,12 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
 /** Responds in the protocol of the request, without reading its body. */
 function refuse(request: NodeRequest, response: NodeResponse, error: TransportError): void {
   const status = toConnectError(error, () => {});
+  const { origin } = request.headers;
+  // The page may learn that it needs a token. If it could not read that, it would blame its origin.
+  if (error.code === "KHONSU_UNAUTHENTICATED" && origin !== undefined) {
+    response.setHeader("access-control-allow-origin", origin);
+    response.setHeader("vary", "origin");
+  }
   request.resume();
   respond(request, response, refusal(status, request.headers["content-type"] ?? null)).catch(() =>
     response.destroy(),

@@ -93,7 +93,7 @@ const tls = z
     peerCa: path
       .optional()
       .describe(
-        "CA certificate (PEM) used to verify other nodes (mutual TLS). Without it or a secret, anyone who can reach the port can act as a node.",
+        "CA certificate (PEM) used to verify other nodes (mutual TLS). Beyond loopback, this or a secret is required.",
       ),
     clientCa: path
       .optional()
@@ -211,11 +211,18 @@ export const configSchema = z
     tokens: path
       .optional()
       .describe(
-        "A JSON file with the bearer tokens of authorized clients. Reloaded when it changes. Without it, no token is required.",
+        "A JSON file with the bearer tokens of authorized clients. Reloaded when it changes. Beyond loopback, this or tls.clientCa is required.",
+      ),
+    open: z
+      .boolean()
+      .optional()
+      .meta({ default: false })
+      .describe(
+        "Lets the node listen beyond loopback although it does not authenticate clients, or other nodes. Anyone who reaches its port can then read and change all data.",
       ),
     pages: z
       .enum(["public", "clients", "nobody"])
-      .default("public")
+      .default("clients")
       .describe(
         "Access to `/`, `/status.json`, `/cluster.json` and `/metrics`: public, only for authenticated clients, or disabled.",
       ),

@@ -4,13 +4,19 @@
  * dialog, with any user name.
  */
 import { type Authenticator, connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
+import type { Visitors } from "../security/visitors.ts";
 
 export interface HttpAccess {
   /** Checks tokens; undefined if none is required. */
   readonly authenticator: Authenticator | undefined;
   /** Whether a certificate from the client CA is required. */
   readonly needsCertificate: boolean;
+  /** The callers that are no clients although no token is required; undefined unless the node has an app. */
+  readonly visitors?: Visitors | undefined;
 }
+
+export const VISITOR =
+  "On a node with an app, a page or a caller behind a proxy needs a token for this, and the node has no setting tokens";
 
 /**
  * The values of `WWW-Authenticate` if a token is missing. For the second one a browser asks its user for a
@@ -19,16 +25,20 @@ export interface HttpAccess {
 export const BEARER_CHALLENGE = 'Bearer realm="khonsu"';
 export const PAGE_CHALLENGES = [BEARER_CHALLENGE, 'Basic realm="khonsu", charset="UTF-8"'];
 
-/** The reason why the request is rejected, as text; undefined if it is accepted. */
+/**
+ * The reason why the request is rejected, as text; undefined if it is accepted. `isPage` says that it only
+ * reads one of the node's own pages.
+ */
 export function unauthenticated(
   request: NodeRequest,
-  { authenticator, needsCertificate }: HttpAccess,
-  { takesPassword = false, authorization = request.headers.authorization } = {},
+  { authenticator, needsCertificate, visitors }: HttpAccess,
+  { isPage = false, authorization = request.headers.authorization } = {},
 ): string | undefined {
   if (needsCertificate && !connectionOf(request).isClient)
     return "There is no certificate signed by the client CA";
+  if (visitors?.includes(request) && !(isPage && visitors.isOwnPage(request))) return VISITOR;
   if (authenticator === undefined) return undefined;
-  const token = tokenOf(authorization, takesPassword);
+  const token = tokenOf(authorization, isPage);
   if (authenticator.authenticate(token) !== undefined) return undefined;
   return "There is no bearer token, or it is unknown or has expired";
 }

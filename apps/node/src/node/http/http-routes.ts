@@ -55,9 +55,10 @@ export function httpRoutes(
     if (admin(path, request, response) || app?.(path, request, response)) return true;
     if (audience === "nobody" || (request.method !== "GET" && request.method !== "HEAD")) return false;
     const isOpen = audience === "public" && !path.startsWith(DATA_PREFIX);
-    const refusal = isOpen ? undefined : unauthenticated(request, access, { takesPassword: true });
+    const refusal = isOpen ? undefined : unauthenticated(request, access, { isPage: true });
     if (refusal === undefined) return routes.some((route) => route(path, request, response));
-    response.setHeader("www-authenticate", PAGE_CHALLENGES);
+    // Without tokens, a browser would ask for a password that does not exist.
+    if (access.authenticator !== undefined) response.setHeader("www-authenticate", PAGE_CHALLENGES);
     respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);
     return true;
   };

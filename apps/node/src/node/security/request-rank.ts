@@ -12,7 +12,6 @@ export function rankOf(request: NodeRequest, access: HttpAccess): Rank {
   // The socket of an app sends its token later, so it is a visitor's even on a node without tokens.
   if (url.startsWith(APP_PATH) && headers.upgrade?.toLowerCase() === "websocket") return "visitor";
   const authorization = headers.authorization ?? socketAuthorizationOf(headers);
-  if (unauthenticated(request, access, { takesPassword: true, authorization }) === undefined)
-    return "operator";
+  if (unauthenticated(request, access, { isPage: true, authorization }) === undefined) return "operator";
   return UNDECIDED.test(url) ? "undecided" : "visitor";
 }

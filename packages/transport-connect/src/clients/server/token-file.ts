@@ -3,7 +3,7 @@
  * is compared with all others in constant time, so that the response time reveals nothing about them.
  */
 
-import { createHash, timingSafeEqual } from "node:crypto";
+import { createHash, hash, timingSafeEqual } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../../errors.ts";
@@ -25,15 +25,17 @@ export interface TokenFileOptions {
   readonly now?: () => number;
   /** The time between two checks of the file, in milliseconds. Default 1,000. */
   readonly pollMs?: number;
-  /** Receives the error if a changed file cannot be used. The previous tokens stay valid. Default: none. */
+  /** Receives the error if a changed file cannot be used. Default: none. */
   readonly onFailure?: (error: TransportError) => void;
 }
 
 const TOKEN_LENGTH_MIN = 16;
 const STRING = /"(?:[^"\\]|\\.)*"/g;
+/** Comments are matched too, so that the strings inside them are passed over. */
+const STRING_OR_COMMENT = /"((?:[^"\\\n]|\\.)*)"|(?:\/\/|#).*|\/\*[\s\S]*?\*\//g;
 
 export class TokenFile implements Authenticator {
-  /** Why the changed file cannot be used. The previous tokens stay valid meanwhile. */
+  /** Why the changed file cannot be used. The previous tokens that it still lists stay valid meanwhile. */
   problem: string | undefined;
   readonly #options: TokenFileOptions;
   readonly #now: () => number;
@@ -47,7 +49,7 @@ export class TokenFile implements Authenticator {
     this.#options = options;
     this.#now = options.now ?? Date.now;
     this.#version = versionOf(options.path);
-    this.#entries = readTokens(options.path);
+    this.#entries = parseTokens(options.path, readText(options.path));
     // `watchFile` misses a change that comes before its own first check.
     this.#timer = setInterval(() => this.#look(), options.pollMs ?? 1000);
     // The timer alone does not keep the process running.
@@ -63,19 +65,34 @@ export class TokenFile implements Authenticator {
     return found;
   }
 
+  /** The text of a file that admits the same clients, and reveals none of their tokens. */
+  hashedText(): string {
+    const tokens = this.#entries.map(({ digest, principal: { expiresAt, isReadOnly, name } }) => ({
+      name,
+      sha256: Buffer.from(digest).toString("hex"),
+      expires: expiresAt === undefined ? undefined : new Date(expiresAt).toISOString(),
+      readOnly: isReadOnly,
+    }));
+    return `${JSON.stringify({ tokens }, undefined, 2)}\n`;
+  }
+
   /** Stops checking the file. */
   close(): void {
     clearInterval(this.#timer);
   }
 
   #look(): void {
-    const version = versionOf(this.#options.path);
+    const { path } = this.#options;
+    const version = versionOf(path);
     if (version === this.#version) return;
     this.#version = version;
+    let text = "";
     try {
-      this.#entries = readTokens(this.#options.path);
+      text = readText(path);
+      this.#entries = parseTokens(path, text);
       this.problem = undefined;
     } catch (error) {
+      this.#entries = stillListed(this.#entries, text);
       this.problem = messageOf(error);
       if (error instanceof TransportError) this.#options.onFailure?.(error);
     }
@@ -93,18 +110,37 @@ function versionOf(path: string): string {
   }
 }
 
-function readTokens(path: string): Entry[] {
-  let text = "";
-  let content: unknown;
+/**
+ * The entries that stay valid while the file is not. Deleting the last entry of a list leaves a comma that
+ * JSON forbids, and that must not keep the deleted token alive. A text without any known token is a damaged
+ * or a wrong file, and revokes nothing.
+ */
+function stillListed(entries: readonly Entry[], text: string): readonly Entry[] {
+  const strings = [...text.matchAll(STRING_OR_COMMENT)].flatMap((match) => match[1] ?? []);
+  const digests = new Set(strings.flatMap((each) => [each.toLowerCase(), hash("sha256", each)]));
+  const listed = entries.filter(({ digest }) => digests.has(Buffer.from(digest).toString("hex")));
+  return listed.length > 0 ? listed : entries;
+}
+
+function readText(path: string): string {
   try {
     const bytes = readFileSync(path);
     // Tools of Windows write a byte-order mark, and some UTF-16.
     const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
-    text = new TextDecoder(encoding).decode(bytes);
+    return new TextDecoder(encoding).decode(bytes);
+  } catch (cause) {
+    throw invalid(path, messageOf(cause), cause);
+  }
+}
+
+function parseTokens(path: string, text: string): Entry[] {
+  // Emptying the file is the quickest way to revoke all tokens, so it must not count as a mistake.
+  if (text.trim() === "") return [];
+  let content: unknown;
+  try {
     content = JSON.parse(text);
   } catch (cause) {
-    if (cause instanceof SyntaxError) throw invalid(path, `it is not valid JSON${detailOf(cause, text)}`);
-    throw invalid(path, messageOf(cause), cause);
+    throw invalid(path, `it is not valid JSON${detailOf(cause as SyntaxError, text)}`);
   }
   if (!isObject(content) || !Array.isArray(content.tokens)) throw invalid(path, 'it has no list "tokens"');
   const entries = content.tokens.map((entry: unknown, index) =>
