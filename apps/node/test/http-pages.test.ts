@@ -21,6 +21,7 @@ let audience: NodeConfig["pages"] = "public";
 const server = createServer((request, response) => {
   const serve = httpRoutes({
     status,
+    isReady: () => true,
     report: async () => sampleReport(300),
     metrics: new NodeMetrics(1, status, false),
     pages: [(path, _, response) => path === "/" && response.end("the page") !== undefined],
@@ -68,6 +69,8 @@ test("clients present their token, in a header or as a browser's password", asyn
   const { port } = server.address() as AddressInfo;
   const { headers } = await fetch(`http://127.0.0.1:${port}/metrics`);
   expect(headers.get("www-authenticate")).toMatch(/^Bearer .*, Basic /);
+  const stranger = await fetch(`http://127.0.0.1:${port}/status.json`);
+  expect(await stranger.json()).toEqual({ ready: true, refusal: expect.stringContaining("token") });
 });
 
 test("no client, not even with a token", async () => {

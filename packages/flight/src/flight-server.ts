@@ -73,8 +73,14 @@ export interface FlightServer {
    * Serves a Flight gRPC call. Returns false for any other request, which the caller then serves.
    *
    * @param shutdown is aborted when the server stops, which ends open calls
+   * @param onWrite is called after each message, for a server that limits what its clients leave unread
    */
-  handle(request: Http2ServerRequest, response: Http2ServerResponse, shutdown?: AbortSignal): boolean;
+  handle(
+    request: Http2ServerRequest,
+    response: Http2ServerResponse,
+    shutdown?: AbortSignal,
+    onWrite?: () => void,
+  ): boolean;
 }
 
 const MIB = 2 ** 20;
@@ -124,7 +130,7 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
   };
   return {
     paths: [...methods.keys()],
-    handle(request, response, shutdown) {
+    handle(request, response, shutdown, onWrite) {
       const path = request.url;
       const method = methods.get(path);
       if (
@@ -133,7 +139,7 @@ export function createFlightServer(options: FlightServerOptions): FlightServer {
       )
         return false;
       const account = received.open();
-      const call = new GrpcCall(request, response, { shutdown, onBytes: account.add });
+      const call = new GrpcCall(request, response, { shutdown, onBytes: account.add, onWrite });
       const fail = (error: unknown) => {
         // An error after the call was cancelled is a consequence of the cancellation, unless it concerns a
         // commit.

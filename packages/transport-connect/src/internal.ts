@@ -23,6 +23,7 @@ export { type Authenticator, allowAnybody, type Principal } from "./clients/serv
 export { socketAuthorizationOf } from "./clients/server/session-service.ts";
 export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
 export { SendQueue } from "./flow/send-queue.ts";
+export { ACCOUNT_BYTES_MAX, type Backlog } from "./flow/unsent-replies.ts";
 export { NodeFlushScheduler } from "./grpc/flush-scheduler.ts";
 export { prefixed } from "./grpc/message-reader.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
@@ -53,8 +54,9 @@ export {
 } from "./peers/shard-transport.ts";
 export type { Dropped, LinkState, PeerEvent, PeerStatus, Traffic } from "./peers/status.ts";
 export { expiriesOf } from "./server/certificate.ts";
-export type { NodeResponse } from "./server/connect-handler.ts";
+export { backlogOf, type NodeResponse } from "./server/connect-handler.ts";
 export {
+  addressOf,
   type ConnectionInfo,
   connectionKey,
   connectionOf,

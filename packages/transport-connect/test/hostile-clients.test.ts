@@ -2,7 +2,7 @@
  * Tests faulty and hostile clients. Each gets a clear error, and the node serves the other clients as before.
  */
 import { connect as connectHttp2 } from "node:http2";
-import { toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { encodeShardRequest } from "@khonsu/cluster";
@@ -12,17 +12,20 @@ import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { SESSION_PATH } from "../src/clients/protocol.ts";
 import {
   ClientService,
   ExchangeRequestSchema,
   type Reply,
   type SessionRequest,
+  SessionRequestSchema,
 } from "../src/gen/khonsu/client/v1/client_pb.ts";
 import {
   KhonsuService,
   PutRequestSchema,
   TransactRequestSchema,
 } from "../src/gen/khonsu/client/v1/khonsu_pb.ts";
+import { prefixed } from "../src/grpc/message-reader.ts";
 import { one, rows, valuesOf } from "./helpers/batches.ts";
 import { MemoryCluster, type MemoryClusterOptions } from "./helpers/memory-cluster.ts";
 
@@ -381,6 +384,30 @@ describe("limits", () => {
       const found = await Promise.all(Array.from({ length: 100 }, read));
       expect(new Set(found)).toEqual(new Set([20_000]));
       await client.close();
+    }));
+
+  test("CL-17: sessions that read nothing are closed once they hold too much together", () =>
+    withCluster({ server: { unsentBytesMax: 4 * 2 ** 20 } }, async (cluster) => {
+      await cluster
+        .session()
+        .transact((tx) => tx.write("big", rows(Array.from({ length: 50_000 }, (_, i) => i))));
+      const value = { shard: map.shardOf("big"), request: readOf("big") };
+      const questions = Array.from({ length: 10 }, (_, number) => ({
+        number,
+        question: { case: "shard", value } as const,
+      }));
+      const frame = prefixed(toBinary(SessionRequestSchema, create(SessionRequestSchema, { questions })));
+      const connection = connectHttp2(cluster.url).on("error", () => {});
+      const streams = Array.from({ length: 20 }, () => {
+        const headers = { ":method": "POST", ":path": SESSION_PATH, "content-type": "application/grpc" };
+        const stream = connection.request(headers).on("error", () => {});
+        stream.write(frame);
+        return stream;
+      });
+      await expect.poll(() => streams.filter(({ closed }) => !closed).length).toBeLessThan(10);
+      await using client = await cluster.connect();
+      expect(await client.transact(async (tx) => (await tx.read("big"))?.numRows)).toBe(50_000);
+      connection.destroy();
     }));
 
   test("a client that requests much and reads nothing is disconnected, and its memory is released", () =>

@@ -15,6 +15,7 @@ import {
 import type { ShardAccess } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
 import type { StreamRoutes } from "@khonsu/transport-connect/internal";
+import { unsentBytesMax } from "../node/client-access.ts";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import type { HttpAccess } from "../node/http/http-access.ts";
@@ -158,6 +159,7 @@ export class AppHost {
     const options: AppSocketOptions = {
       settings,
       limits,
+      socketResultBytesMax: unsentBytesMax(config),
       subscriptionLimits: new SubscriptionLimits(limits, systemRuntime.now),
       access,
       users: this.#users,
@@ -176,10 +178,11 @@ export class AppHost {
     };
     return {
       http: appRoute(options),
-      addSocket: ({ sockets }) =>
+      addSocket: ({ sockets, unsent }) =>
         sockets.set(
           SOCKET_PATH,
-          (request) => (stream) => new AppSocket(stream, sourceOf(request, access), options),
+          (request) => (stream) =>
+            new AppSocket(stream, sourceOf(request, access), unsent.ofSocket(request), options),
         ),
     };
   }

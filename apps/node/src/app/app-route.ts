@@ -6,10 +6,10 @@
 import { CallError, type CallErrorCode, type CallRequest } from "@khonsu/app";
 import { CALL_ID_HEADER, errorCodeOf, errorReply } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
-import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
+import { backlogOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
 import type { AppSettings } from "../node/config/app-settings.ts";
 import { BEARER_CHALLENGE, bearerTokenOf } from "../node/http/http-access.ts";
-import { ACTING_USER_HEADER, APP_PATH, type HttpRoute } from "../node/http/http-routes.ts";
+import { ACTING_USER_HEADER, APP_PATH, type HttpRoute, respond } from "../node/http/http-routes.ts";
 import { actingCaller } from "./acting-user.ts";
 import { type CallerOptions, type Identity, identify, sourceOf, unknownToken } from "./callers.ts";
 
@@ -56,7 +56,7 @@ async function serve(
   options: AppRouteOptions,
 ): Promise<void> {
   const startedAt = systemRuntime.now();
-  const reply = await replyTo(name, request, options).catch((error) => {
+  const reply = await replyTo(name, request, response, options).catch((error) => {
     if (!(error instanceof CallError)) throw error;
     request.resume();
     return errorReply(error);
@@ -64,18 +64,21 @@ async function serve(
   const code = errorCodeOf(reply);
   options.onReply(name, code, systemRuntime.now() - startedAt);
   const status = code?.startsWith("KHONSU_") ? (STATUS[code as CallErrorCode] ?? 500) : APP_ERROR_STATUS;
-  response.statusCode = code === undefined ? 200 : status;
-  if (response.statusCode === 401) response.setHeader("www-authenticate", BEARER_CHALLENGE);
-  response.setHeader("content-type", "application/json");
-  response.setHeader("cache-control", "no-store");
-  response.end(`${reply}\n`);
+  if (status === 401) response.setHeader("www-authenticate", BEARER_CHALLENGE);
+  respond(response, code === undefined ? 200 : status, "application/json", `${reply}\n`);
 }
 
-async function replyTo(name: string, request: NodeRequest, options: AppRouteOptions): Promise<string> {
+async function replyTo(
+  name: string,
+  request: NodeRequest,
+  response: NodeResponse,
+  options: AppRouteOptions,
+): Promise<string> {
   const { headers, method } = request;
   if (method !== "POST" || headers["content-type"]?.split(";", 1)[0] !== "application/json")
     throw new CallError("KHONSU_INVALID_OPTION", "A call is a POST with the content type application/json");
   const { account } = await identityOf(request, options);
+  if (account !== undefined) backlogOf(response)?.chargeTo(account);
   using _ = account === undefined ? undefined : options.limits.admit(account);
   const args = await bodyOf(request, options.settings);
   // The token may have expired or been revoked while the body arrived.

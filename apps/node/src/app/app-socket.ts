@@ -14,6 +14,8 @@ import {
 } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
 import {
+  ACCOUNT_BYTES_MAX,
+  type Backlog,
   IdleTimer,
   type MessageStream,
   NO_HANDLERS,
@@ -41,6 +43,7 @@ export class AppSocket {
   readonly #forgetWithdrawals: (() => void) | undefined;
   readonly #options: AppSocketOptions;
   readonly #unsent: SendQueue<string>;
+  readonly #backlog: Backlog;
   readonly #idleTimer: IdleTimer;
   readonly #subscriptions: SocketSubscriptions;
   readonly #calls: SocketCalls;
@@ -54,20 +57,35 @@ export class AppSocket {
   #isPaused = false;
   #isEnded = false;
 
-  constructor(stream: MessageStream, source: CallSource, options: AppSocketOptions) {
+  constructor(stream: MessageStream, source: CallSource, backlog: Backlog, options: AppSocketOptions) {
     this.#stream = stream;
     this.#limits = new SocketLimits(source, options, systemRuntime);
     this.#options = options;
+    this.#backlog = backlog;
     this.#unsent = new SendQueue({
       frameBytes: MESSAGE_LENGTH_MAX,
       scheduler: new NodeFlushScheduler(),
       write: (items) => stream.write(prefixed(Buffer.from(items.join("\n")))),
       onSent: () => this.#regulate(),
     });
-    const sink = { send: (item: string) => this.#send(item), ready: () => this.#ready() };
+    const sink = {
+      send: (item: string) => this.#send(item),
+      ready: () => this.#ready(),
+      onResult: () => backlog.update(),
+    };
     this.#subscriptions = new SocketSubscriptions(options, sink);
     this.#forgetWithdrawals = options.users?.onWithdrawal(() => this.#subscriptions.checkOwner());
-    this.#calls = new SocketCalls(options, this.#subscriptions.mutations, this.#subscriptions.send);
+    this.#calls = new SocketCalls(
+      options,
+      this.#subscriptions.mutations,
+      this.#subscriptions.send,
+      () => this.#unsent.bytes < ACCOUNT_BYTES_MAX,
+    );
+    // While the client is behind, the results of its subscriptions wait for it too.
+    backlog.include((writtenBytes) => {
+      const { bytes } = this.#unsent;
+      return writtenBytes + bytes > UNSENT_BYTES_MAX ? bytes + this.#subscriptions.resultBytes : bytes;
+    });
     this.#idleTimer = new IdleTimer(systemRuntime, SILENCE_MS, () => this.#end());
     this.#idleTimer.begin();
     stream.handlers = {
@@ -100,7 +118,7 @@ export class AppSocket {
         if (this.#waiting[0]!.startsWith("token "))
           this.#token = this.#waiting.shift()!.slice(6) || undefined;
         this.#identity = await this.#limits.identify(this.#token);
-        if (!(this.#identity instanceof CallError)) this.#subscriptions.setOwner(this.#identity);
+        if (!(this.#identity instanceof CallError)) this.#setOwner(this.#identity);
         const next = this.#waiting.findIndex((item) => item.startsWith("token "));
         this.#handle(this.#waiting.splice(0, next < 0 ? this.#waiting.length : next));
       }
@@ -110,6 +128,11 @@ export class AppSocket {
     this.#waiting = undefined;
     this.#subscriptions.checkOwner();
     this.#regulate();
+  }
+
+  #setOwner(identity: Identity): void {
+    this.#subscriptions.setOwner(identity);
+    if (identity.account !== undefined) this.#backlog.chargeTo(identity.account);
   }
 
   #handle(items: string[]): void {
@@ -170,6 +193,7 @@ export class AppSocket {
 
   #send(item: string): void {
     this.#unsent.put(item, item.length + 1);
+    this.#backlog.update();
   }
 
   #ready(): Promise<void> | undefined {
@@ -182,6 +206,7 @@ export class AppSocket {
       this.#drained?.resolve();
       this.#drained = undefined;
     }
+    this.#backlog.update();
     const isFull = this.#waiting !== undefined || this.#unsent.bytes > UNSENT_BYTES_MAX;
     if (isFull === this.#isPaused) return;
     this.#isPaused = isFull;

@@ -3,6 +3,7 @@
  * refused tokens and the pings of an address have rates of their own, so they use up nobody's calls (AP-34).
  */
 import { CallError } from "@khonsu/app";
+import { ACCOUNT_BYTES_MAX } from "@khonsu/transport-connect/internal";
 
 export interface CallerLimitOptions {
   readonly openCalls: number;
@@ -14,6 +15,8 @@ export interface CallerLimitOptions {
 interface Usage {
   open: number;
   subscriptions: number;
+  /** The size of their results, which the node keeps in order to send only what has changed. */
+  resultBytes: number;
   /** A token bucket: the calls that could be made at `at`. */
   allowance: number;
   at: number;
@@ -72,6 +75,17 @@ export class CallerLimits {
     };
   }
 
+  /**
+   * Counts a change in the size of the results of a caller's subscriptions.
+   * @throws CallError `KHONSU_OVERLOADED`, and counts nothing
+   */
+  resizeResults(caller: string, addedBytes: number): void {
+    const usage = this.#usageOf(caller);
+    if (usage.resultBytes + addedBytes > ACCOUNT_BYTES_MAX)
+      throw overloaded(`${ACCOUNT_BYTES_MAX / 2 ** 20} MiB of subscribed results`);
+    usage.resultBytes += addedBytes;
+  }
+
   /** @throws CallError `KHONSU_OVERLOADED` */
   countRefusal(address: string): void {
     const rate = Math.max(
@@ -96,6 +110,7 @@ export class CallerLimits {
     const usage = this.#usages.get(caller) ?? {
       open: 0,
       subscriptions: 0,
+      resultBytes: 0,
       allowance: callsPerSecond,
       at: now,
     };
@@ -112,8 +127,8 @@ export class CallerLimits {
   #forgetIdle(now: number): void {
     if (now - this.#sweptAt < SECOND_MS) return;
     this.#sweptAt = now;
-    for (const [caller, { at, open, subscriptions }] of this.#usages)
-      if (open + subscriptions === 0 && now - at >= SECOND_MS) this.#usages.delete(caller);
+    for (const [caller, { at, open, resultBytes, subscriptions }] of this.#usages)
+      if (open + subscriptions + resultBytes === 0 && now - at >= SECOND_MS) this.#usages.delete(caller);
   }
 }
 

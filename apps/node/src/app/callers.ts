@@ -1,7 +1,7 @@
 /** Establishes who calls the app, over HTTP or a WebSocket. */
 import { CallError, type Caller } from "@khonsu/app";
 import { codeOf } from "@khonsu/core/errors";
-import { connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
+import { addressOf, connectionOf, type NodeRequest } from "@khonsu/transport-connect/internal";
 import type { HttpAccess } from "../node/http/http-access.ts";
 import type { CallerLimits } from "./caller-limits.ts";
 import type { Users } from "./users.ts";
@@ -30,9 +30,8 @@ export interface CallSource {
 }
 
 export function sourceOf(request: NodeRequest, { needsCertificate, visitors }: HttpAccess): CallSource {
-  const { isClient, remote } = connectionOf(request);
-  const mayBeClient = (isClient || !needsCertificate) && !visitors?.includes(request);
-  return { address: remote.replace(/:\d+$/, ""), mayBeClient };
+  const isCertified = !needsCertificate || connectionOf(request).isClient;
+  return { address: addressOf(request), mayBeClient: isCertified && !visitors?.includes(request) };
 }
 
 const always = () => true;

@@ -10,6 +10,7 @@ import {
   mayBeResent,
   OUT_OF_ORDER,
   type Position,
+  refusal,
   routeFor,
 } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
@@ -26,10 +27,15 @@ export interface CallOptions extends Pick<AppRouteOptions, "limits" | "onReply" 
 
 type Mutations = ClientSubscriptions<string>["mutations"];
 
+/** A reply of up to this many characters is sent however much the client has left unread. */
+const SHORT_REPLY_LENGTH = 1024;
+const NO_ROOM = refusal("KHONSU_OVERLOADED", "Cannot send the result: too many earlier replies are unread");
+
 export class SocketCalls {
   readonly #options: CallOptions;
   readonly #mutations: Mutations;
   readonly #send: (item: string) => void;
+  readonly #hasRoom: () => boolean;
   /** Undefined for a client of an earlier release, which resends its calls in any order. */
   #order: ClientOrder | undefined = undefined;
   /** Undefined for a client that does not know the item. */
@@ -37,7 +43,14 @@ export class SocketCalls {
   /** The replies that may still be confirmed. Without this bound, confirmations would escape the limits. */
   #unconfirmedCount = 0;
 
-  constructor(options: CallOptions, mutations: Mutations, send: (item: string) => void) {
+  /** @param hasRoom whether the socket can queue a further large reply */
+  constructor(
+    options: CallOptions,
+    mutations: Mutations,
+    send: (item: string) => void,
+    hasRoom: () => boolean,
+  ) {
+    this.#hasRoom = hasRoom;
     this.#options = options;
     this.#mutations = mutations;
     this.#send = send;
@@ -75,7 +88,12 @@ export class SocketCalls {
           const replying = this.#options.call(request);
           const queries = definition?.kind === "query" ? this.#queries : undefined;
           queries?.begin(number);
-          void replying.then((reply) => {
+          void replying.then((result) => {
+            // CL-17: a query has no effects, so its result can be dropped. The client then sends it again.
+            const reply =
+              result.length <= SHORT_REPLY_LENGTH || definition === undefined || this.#hasRoom()
+                ? result
+                : NO_ROOM;
             queries?.end(number, reply);
             call.onReply(reply);
           });

@@ -14,10 +14,14 @@ import {
   type WatchRequest,
 } from "@khonsu/app/internal";
 import { systemRuntime } from "@khonsu/core";
+import type { CallerLimits } from "./caller-limits.ts";
 import { type Identity, unknownToken } from "./callers.ts";
 import type { Subscriber, SubscriptionLimits } from "./subscription-limits.ts";
 
 export interface SubscriptionOptions {
+  readonly limits: CallerLimits;
+  /** The maximum size of the results on one socket. It matters for clients, who have no other limits. */
+  readonly socketResultBytesMax: number;
   readonly subscriptionLimits: SubscriptionLimits;
   /** The version of the app that serves; undefined until one does. */
   readonly source: () => QuerySource | undefined;
@@ -29,6 +33,8 @@ export interface ItemSink {
   send(item: string): void;
   /** A promise while too much is unsent. */
   ready(): Promise<void> | undefined;
+  /** Called when `resultBytes` has changed. */
+  onResult(): void;
 }
 
 /** A subscription keeps its arguments, so it counts once more for each this many characters of them. */
@@ -40,11 +46,15 @@ export class SocketSubscriptions implements Subscriber {
   /** Whether the client has said that it knows these versions of the items. */
   isVersion2 = false;
   isVersion3 = false;
+  /** The size of the latest results of all subscriptions. */
+  resultBytes = 0;
   readonly #options: SubscriptionOptions;
   readonly #sink: ItemSink;
   readonly #all: ClientSubscriptions<string>;
   /** Each subscription's share of its caller's limit. */
   readonly #shares = new Map<string, Disposable | undefined>();
+  /** The size of each latest result, and the account for which it counts. */
+  readonly #results = new Map<string, { readonly account: string | undefined; bytes: number }>();
   readonly #forgetReloads: () => void;
   /** The items of the round that is being sent. */
   #round: string[] | undefined = undefined;
@@ -85,12 +95,16 @@ export class SocketSubscriptions implements Subscriber {
     if (open?.name === request.name) open.retarget({ request });
     else {
       this.#all.remove(number);
+      this.#resize(number, 0);
+      this.#results.set(number, { account, bytes: 0 });
       this.#all.add(number, { source, caller, request }, this.#listenerOf(number));
     }
   }
 
   remove(number: string): void {
     this.#all.remove(number);
+    this.#resize(number, 0);
+    this.#results.delete(number);
     this.#shares.get(number)?.[Symbol.dispose]();
     this.#shares.delete(number);
   }
@@ -131,6 +145,16 @@ export class SocketSubscriptions implements Subscriber {
       onReplies: (replies) => {
         if (this.checkOwner()) this.send(`value ${number} ${replies.join(PART_SEPARATOR)}`);
       },
+      admitResult: (length) => {
+        try {
+          this.#resize(number, length);
+        } catch (error) {
+          if (error instanceof CallError) return errorReply(error);
+          throw error;
+        }
+        this.#sink.onResult();
+        return undefined;
+      },
       onEnd: (reply) => {
         this.remove(number);
         this.send(`end ${number} ${reply}`);
@@ -142,6 +166,21 @@ export class SocketSubscriptions implements Subscriber {
         else this.#all.get(number)?.end(UNAVAILABLE);
       },
     };
+  }
+
+  /** @throws CallError `KHONSU_OVERLOADED` */
+  #resize(number: string, bytes: number): void {
+    const result = this.#results.get(number);
+    if (result === undefined) return;
+    if (this.resultBytes + bytes - result.bytes > this.#options.socketResultBytesMax)
+      throw new CallError(
+        "KHONSU_OVERLOADED",
+        "Cannot subscribe: the results of this connection take too much memory",
+      );
+    if (result.account !== undefined)
+      this.#options.limits.resizeResults(result.account, bytes - result.bytes);
+    this.resultBytes += bytes - result.bytes;
+    result.bytes = bytes;
   }
 
   /** AP-25: one item of several lines is never divided among messages. */

@@ -78,7 +78,9 @@ export function flightAccess(options: FlightAccessOptions): (streams: StreamRout
   });
   return (streams) => {
     for (const path of flight.paths)
-      streams.handle(path, ({ request, response, signal }) => flight.handle(request, response, signal));
+      streams.handle(path, ({ request, response, signal }) =>
+        flight.handle(request, response, signal, streams.unsent.ofResponse(request, response).update),
+      );
   };
 }
 

@@ -14,6 +14,7 @@ import {
 } from "@khonsu/transport-connect/internal";
 import type { Closers } from "./closers.ts";
 import type { NodeConfig } from "./config/schema.ts";
+import { usableHeapBytes } from "./heap.ts";
 import { memoryLimit } from "./memory-limit.ts";
 import type { Telemetry } from "./metrics/telemetry.ts";
 import { type ResourceGuard, withResourceGuard } from "./resource-guard.ts";
@@ -60,6 +61,15 @@ export function clientAccess(
  */
 export function requestBytesMax({ limits }: NodeConfig): number {
   return Math.max(2 * limits.messageBytes, Math.min(2 ** 30, Math.floor(memoryLimit() / 32)));
+}
+
+/**
+ * The maximum size of the replies that wait for their callers. Those of an app are strings, so the heap
+ * limits them too.
+ */
+export function unsentBytesMax({ limits }: NodeConfig): number {
+  const share = Math.floor(Math.min(2 ** 30, memoryLimit() / 8, usableHeapBytes() / 4));
+  return Math.max(2 * limits.messageBytes, share);
 }
 
 /** @throws ClusterError `KHONSU_UNAVAILABLE` while this node does not know its cluster */

@@ -38,7 +38,7 @@ import {
 import type { AppHost } from "../app/app-host.ts";
 import { JobHealth } from "../app/job-health.ts";
 import { flightAccess } from "../flight/flight-access.ts";
-import { authenticatorOf, clientAccess, requestBytesMax } from "../node/client-access.ts";
+import { authenticatorOf, clientAccess, requestBytesMax, unsentBytesMax } from "../node/client-access.ts";
 import { Closers } from "../node/closers.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { NodeError } from "../node/config/errors.ts";
@@ -594,6 +594,7 @@ export class KhonsuNode implements RunningNode {
     const app = this.#app?.routes(access);
     const http = httpRoutes({
       status: () => this.status(),
+      isReady: this.#isReady,
       report: () => this.#reporter.report(),
       metrics,
       pages: this.#pages,
@@ -610,7 +611,11 @@ export class KhonsuNode implements RunningNode {
       host: bareHost(listen.host),
       port: portOf(this.#config),
       tls,
-      limits: { messageBytesMax: limits.messageBytes, connectionsMax: limits.connections },
+      limits: {
+        messageBytesMax: limits.messageBytes,
+        connectionsMax: limits.connections,
+        unsentBytesMax: unsentBytesMax(this.#config),
+      },
       routes: (router, streams) => {
         peers.routes(router, streams);
         clients(router, streams);

@@ -1,11 +1,13 @@
 /** Tests that renewed certificates are used, and which problems with certificates are logged. */
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { PeerNetwork, type TlsIdentity } from "@khonsu/transport-connect/internal";
-import { afterAll, expect, test, vi } from "vitest";
+import { PeerNetwork, startServer, type TlsIdentity } from "@khonsu/transport-connect/internal";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { makeCa, signedBy } from "../../../../packages/transport-connect/test/helpers/certificates.ts";
 import { readIdentity } from "../../src/node/config/parts.ts";
 import { TlsReloader } from "../../src/node/security/tls-reloader.ts";
@@ -124,4 +126,20 @@ test("a running node presents renewed certificates to clients and to other nodes
   await use().then(() => renewal.check());
   expect(node.status().warnings).toEqual([]);
   vi.restoreAllMocks();
+});
+
+test("an open connection ends when its CA is no longer trusted, and not before", async () => {
+  const [nodes, former, next] = await Promise.all([makeCa("nodes"), makeCa("former"), makeCa("next")]);
+  const identity = await signedBy(nodes);
+  const server = await startServer({ tls: { ...identity, clientCa: former.certificate }, routes: () => {} });
+  onTestFinished(() => server.stop(0));
+  const { certificate: cert, key } = await signedBy(former);
+  const session = connectHttp2(`https://127.0.0.1:${server.port}`, { ca: nodes.certificate, cert, key });
+  const closed = new Promise((resolve) => session.on("error", () => {}).on("close", resolve));
+  const request = () => once(session.request({ ":path": "/" }).resume(), "response");
+  await request();
+  server.renewTls({ ...identity, clientCa: `${former.certificate}\n${next.certificate}` });
+  await request();
+  server.renewTls({ ...identity, clientCa: next.certificate });
+  await closed;
 });

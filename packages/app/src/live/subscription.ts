@@ -144,6 +144,13 @@ export class Subscription {
   }
 
   #onResult(result: QueryResult | "waits"): void {
+    const length =
+      result === "waits" ? undefined : result.replies.reduce((sum, each) => sum + each.length, 0);
+    const refusal = length === undefined ? undefined : this.#listener.admitResult?.(length);
+    if (refusal !== undefined) {
+      this.end(refusal);
+      return;
+    }
     const isExpected = this.result !== undefined && (this.#running !== undefined || result === this.result);
     this.result = result;
     this.#running?.resolve();

@@ -11,6 +11,11 @@ export interface WatchListener {
   readonly takesAbbreviations?: boolean;
   /** The reply of each part; "" if it equals the last reply at the same position. */
   onReplies(replies: readonly string[]): void;
+  /**
+   * Called with the length of each result, which the subscription keeps until the next one.
+   * @returns an error reply with which the subscription ends instead
+   */
+  admitResult?(length: number): string | undefined;
   /** The subscription has ended with this error reply. */
   onEnd(reply: string): void;
   onConnectionChange(connected: boolean): void;

@@ -42,11 +42,14 @@ export interface GrpcCallOptions {
   readonly shutdown: AbortSignal | undefined;
   /** Receives the size of each piece that arrives. It may throw to reject the call. */
   readonly onBytes: (bytes: number) => void;
+  /** Called after each message that is queued for the client. */
+  readonly onWrite: (() => void) | undefined;
 }
 
 export class GrpcCall {
   readonly request: Http2ServerRequest;
   readonly #onBytes: GrpcCallOptions["onBytes"];
+  readonly #onWrite: GrpcCallOptions["onWrite"];
   #permission: Permission | undefined;
   #recheck: NodeJS.Timeout | undefined;
   readonly #response: Http2ServerResponse;
@@ -59,8 +62,9 @@ export class GrpcCall {
   #isEnded = false;
 
   constructor(request: Http2ServerRequest, response: Http2ServerResponse, options: GrpcCallOptions) {
-    const { onBytes, shutdown } = options;
+    const { onBytes, onWrite, shutdown } = options;
     this.#onBytes = onBytes;
+    this.#onWrite = onWrite;
     this.request = request;
     this.#response = response;
     const { stream } = response;
@@ -167,6 +171,7 @@ export class GrpcCall {
     stream.write(prefix);
     for (const piece of message) if (piece.byteLength > 0) stream.write(piece);
     stream.uncork();
+    this.#onWrite?.();
   }
 
   /** Ends the call with a status. Does nothing if it is over. */

@@ -21,6 +21,7 @@ import {
 } from "@connectrpc/connect-node";
 import { refusal, toConnectError } from "../clients/server/client-error.ts";
 import type { TransportError } from "../errors.ts";
+import type { Backlog, UnsentReplies } from "../flow/unsent-replies.ts";
 import { connectionKey, connectionOf, type NodeRequest } from "./connection-info.ts";
 import { bodyUntil, timeoutOf } from "./deadline.ts";
 import { messageBytesKey } from "./limits.ts";
@@ -38,6 +39,7 @@ export interface ConnectHandlerOptions {
   /** Returns an error for a request that no route may see. */
   readonly screen: (request: NodeRequest) => TransportError | undefined;
   readonly messageBytesMax: number;
+  readonly unsent: UnsentReplies;
   /** Aborted when the server stops, together with the signals of all handlers. */
   readonly shutdownSignal: AbortSignal;
   /** Receives each request with which a peer has authenticated itself. */
@@ -64,6 +66,13 @@ export interface ConnectHandler {
   readonly paths: readonly string[];
 }
 
+const backlogs = new WeakMap<NodeResponse, Backlog>();
+
+/** The backlog of a response that `http` writes; undefined if another server has made the response. */
+export function backlogOf(response: NodeResponse): Backlog | undefined {
+  return backlogs.get(response);
+}
+
 export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
   const { messageBytesMax, shutdownSignal } = options;
   const router = createConnectRouter({
@@ -75,7 +84,7 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
     // There is no `writeMaxBytes`: Connect checks it after the handler, which may have committed by then.
     shutdownSignal,
   });
-  const streams = new StreamRoutes();
+  const streams = new StreamRoutes(options.unsent);
   options.routes(router, streams);
   const handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
 
@@ -87,8 +96,9 @@ export function connectHandler(options: ConnectHandlerOptions): ConnectHandler {
       const refused = options.screen(request);
       if (refused !== undefined) return refuse(request, response, refused);
       if (serveStream(streams, path, request, response, options)) return;
-      if (handler !== undefined) call(handler, request, response, options);
-      else if (!options.http(request, response)) respondWithText(response, 404, "not found");
+      if (handler !== undefined) return call(handler, request, response, options);
+      backlogs.set(response, options.unsent.ofResponse(request, response));
+      if (!options.http(request, response)) respondWithText(response, 404, "not found");
     } catch (error) {
       // The request is invalid, or a route threw an error.
       options.onFailure(`${request.method} ${request.url}`, error);
@@ -152,12 +162,22 @@ function call(
     .then((result) => {
       // nginx would hold back a message until the stream ends.
       if (handler.method.methodKind !== "unary") result.header?.set("x-accel-buffering", "no");
-      return respond(request, response, result);
+      if (result.body === undefined) return respond(request, response, result);
+      const counted = countedBody(result.body, options.unsent.ofResponse(request, response));
+      return respond(request, response, { ...result, body: counted });
     })
     .catch((error: unknown) => {
       if (!isClientGone(response, error)) options.onFailure(handler.requestPath, error);
       response.destroy();
     });
+}
+
+/** A chunk counts from before it is written, since the next one is requested only when it has been sent. */
+async function* countedBody(body: AsyncIterable<Uint8Array>, backlog: Backlog): AsyncGenerator<Uint8Array> {
+  for await (const chunk of body) {
+    backlog.update(chunk.length);
+    yield chunk;
+  }
 }
 
 async function respond(

@@ -37,3 +37,8 @@ export function connectionOf(request: NodeRequest): ConnectionInfo {
     ...certifiedAs(socket),
   };
 }
+
+/** The network address of the other side, without the port. */
+export function addressOf({ socket }: NodeRequest): string {
+  return socket?.remoteAddress ?? "unknown";
+}

@@ -40,12 +40,17 @@ export interface ServerLimits {
    * no further streams. Default 64 MiB.
    */
   readonly connectionMemoryBytes: number;
+  /**
+   * The maximum size of all replies that wait for their callers, in bytes. Above it stalled streams are
+   * closed. Default 1 GiB.
+   */
+  readonly unsentBytesMax?: number;
 }
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-export const DEFAULT_SERVER_LIMITS: ServerLimits = Object.freeze({
+export const DEFAULT_SERVER_LIMITS: Required<ServerLimits> = Object.freeze({
   messageBytesMax: 8 * MIB,
   connectionsMax: 1024,
   streamsPerConnectionMax: 128,
@@ -55,6 +60,7 @@ export const DEFAULT_SERVER_LIMITS: ServerLimits = Object.freeze({
   streamWindowBytes: MIB,
   connectionWindowBytes: 8 * MIB,
   connectionMemoryBytes: 64 * MIB,
+  unsentBytesMax: 1024 * MIB,
 });
 
 /** The `messageBytesMax` of the listener that has received a request. */

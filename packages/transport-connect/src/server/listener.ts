@@ -6,7 +6,7 @@ import { createServer as createHttp1Server, type Server as Http1Server } from "n
 import { createServer as createHttp2Server, type Http2Server } from "node:http2";
 import { createServer as createTcpServer, type Socket, type Server as TcpServer } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
-import { certifier, keepChains } from "./certificate.ts";
+import { certifiedAs, certifier, keepChains } from "./certificate.ts";
 import { closeSession, refuseIfClosing } from "./close-session.ts";
 import { type NodeHandler, respondWithText } from "./connect-handler.ts";
 import type { NodeRequest } from "./connection-info.ts";
@@ -39,6 +39,8 @@ export class Listener {
   #tls: TlsServer | undefined;
   #certify: (socket: TLSSocket) => void = () => {};
   readonly #sockets = new Map<string, Socket>();
+  /** The open connections whose certificate a CA has signed. */
+  readonly #certified = new Set<TLSSocket>();
   readonly #slots: ConnectionSlots;
   readonly #rankOf: (request: NodeRequest) => Rank;
 
@@ -59,11 +61,20 @@ export class Listener {
     return open;
   }
 
-  /** Uses new certificates for future connections. Without TLS, it does nothing. */
+  /**
+   * Uses new certificates for future connections, and ends the open ones whose CA is no longer trusted, since
+   * it may have leaked. Without TLS, it does nothing.
+   */
   renew(identity: TlsIdentity): void {
     if (this.#tls === undefined) return;
     this.#tls.setSecureContext(secureContextOf(identity));
     this.#certify = certifier(identity);
+    for (const socket of this.#certified) {
+      const before = certifiedAs(socket);
+      this.#certify(socket);
+      const { isClient, isPeer } = certifiedAs(socket);
+      if ((before.isClient && !isClient) || (before.isPeer && !isPeer)) socket.destroy();
+    }
   }
 
   /** Accepts no new connections, and no new requests on open ones. */
@@ -154,6 +165,7 @@ export class Listener {
     if (caCertificatesOf(identity).length > 0) keepChains(server);
     server.on("secureConnection", (socket: TLSSocket) => {
       this.#certify(socket);
+      if (socket.authorized) this.#certified.add(socket.once("close", () => this.#certified.delete(socket)));
       this.#serve(socket, socket.alpnProtocol === "h2");
     });
     server.on("tlsClientError", (_error, socket) => socket.destroy());

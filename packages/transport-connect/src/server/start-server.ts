@@ -9,6 +9,7 @@ import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import { systemRuntime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";
+import { UnsentReplies } from "../flow/unsent-replies.ts";
 import { connectHandler, type NodeResponse } from "./connect-handler.ts";
 import type { NodeRequest } from "./connection-info.ts";
 import { ConnectionSlots, nameOf, type Rank } from "./connection-slots.ts";
@@ -58,8 +59,8 @@ export interface RunningServer {
   /** The number of open connections. */
   readonly connections: number;
   /**
-   * Uses renewed certificates for future connections. Open ones are unaffected. A server without TLS ignores
-   * them.
+   * Uses renewed certificates for future connections. Open ones end if their CA is no longer trusted. A
+   * server without TLS ignores them.
    *
    * @throws TransportError `KHONSU_TLS_INVALID`, in which case the previous certificates stay in use
    */
@@ -81,7 +82,7 @@ const DRAIN_STEP_MS = 20;
  */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
   const { host = "127.0.0.1", port = 0, tls, routes, http = () => false, onFailure = () => {} } = options;
-  const limits = resolveLimits(DEFAULT_SERVER_LIMITS, options.limits);
+  const limits = resolveLimits<Required<ServerLimits>>(DEFAULT_SERVER_LIMITS, options.limits);
   if (tls !== undefined) assertUsable(tls);
   const shutdown = new AbortController();
   const { messageBytesMax } = limits;
@@ -93,6 +94,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     http,
     screen,
     messageBytesMax,
+    unsent: new UnsentReplies(limits.unsentBytesMax),
     shutdownSignal,
     onPeer: ({ socket }) => slots.admits(nameOf(socket), () => "operator"),
     onFailure,

@@ -6,6 +6,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
+import type { UnsentReplies } from "../flow/unsent-replies.ts";
 import type { PeerStream } from "../peers/peer-stream.ts";
 import type { ConnectionInfo } from "./connection-info.ts";
 
@@ -43,7 +44,18 @@ export class StreamRoutes {
    * @internal
    */
   readonly sockets = new Map<string, SocketHandler>();
+  /**
+   * Counts what waits to be sent to the callers of all routes.
+   *
+   * @internal
+   */
+  readonly unsent: UnsentReplies;
   readonly #handlers = new Map<string, StreamHandler>();
+
+  /** @internal */
+  constructor(unsent: UnsentReplies) {
+    this.unsent = unsent;
+  }
 
   /**
    * Serves the calls of `path`, such as `/khonsu.peer.v1.PeerService/Link`, with `handler`. It has priority

@@ -4,7 +4,7 @@
  * The setting `pages` controls access to all but the last two. What is below `/data/` shows stored data, so
  * it needs a client's token even if the pages are public.
  */
-import type { NodeRequest, NodeResponse } from "@khonsu/transport-connect/internal";
+import { backlogOf, type NodeRequest, type NodeResponse } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "../config/schema.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { NodeStatus } from "../node-status.ts";
@@ -32,6 +32,7 @@ type ReportPath = (typeof REPORT_PATHS)[number];
 
 export interface HttpRoutesOptions {
   readonly status: () => NodeStatus;
+  readonly isReady: () => boolean;
   /** The content of `/cluster.json`. */
   readonly report: () => Promise<object>;
   readonly metrics: NodeMetrics;
@@ -48,7 +49,7 @@ export interface HttpRoutesOptions {
 export function httpRoutes(
   options: HttpRoutesOptions,
 ): (request: NodeRequest, response: NodeResponse) => boolean {
-  const { access, admin, app, audience, data, pages } = options;
+  const { access, admin, app, audience, data, isReady, pages } = options;
   const routes = [ownRoute(options), ...(data === undefined ? [] : [data]), ...pages];
   return (request, response) => {
     const path = (request.url ?? "/").split("?", 1)[0]!;
@@ -59,7 +60,10 @@ export function httpRoutes(
     if (refusal === undefined) return routes.some((route) => route(path, request, response));
     // Without tokens, a browser would ask for a password that does not exist.
     if (access.authenticator !== undefined) response.setHeader("www-authenticate", PAGE_CHALLENGES);
-    respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);
+    // Readiness is a health check, so a script that waits for it needs no token.
+    if (path === "/status.json")
+      respond(response, 401, "application/json", `${JSON.stringify({ ready: isReady(), refusal })}\n`);
+    else respond(response, 401, "text/plain; charset=utf-8", `${refusal}\n`);
     return true;
   };
 }
@@ -87,4 +91,5 @@ export function respond(response: NodeResponse, status: number, type: string, bo
   response.setHeader("content-type", type);
   response.setHeader("cache-control", "no-store");
   response.end(body);
+  backlogOf(response)?.update();
 }

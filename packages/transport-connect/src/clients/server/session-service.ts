@@ -10,6 +10,7 @@ import { WireWriter } from "@khonsu/cluster/wire";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";
 import { SendQueue } from "../../flow/send-queue.ts";
+import type { Backlog, UnsentReplies } from "../../flow/unsent-replies.ts";
 import { NodeFlushScheduler } from "../../grpc/flush-scheduler.ts";
 import { prefixed } from "../../grpc/message-reader.ts";
 import { ServerStream } from "../../grpc/server-stream.ts";
@@ -44,6 +45,7 @@ const SPARE_BYTES_MAX = 4 * FRAME_BYTES;
 
 export function serveSessions(streams: StreamRoutes, options: SessionServiceOptions): void {
   const { guard, limits, onFailure } = options;
+  const { unsent } = streams;
   const bytesMax = Math.max(limits.callBytesMax, FRAME_BYTES) + FRAME_OVERHEAD_BYTES;
   const toStatus = (error: TransportError) =>
     error.code === "KHONSU_PEER_TIMEOUT"
@@ -55,7 +57,7 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
       const { connection, request, response } = call;
       const admission = admit(guard, connection.isClient, request.headers.authorization);
       response.stream.once("close", guard.requests.lease());
-      new Session(stream, admission, options);
+      new Session(stream, admission, unsent.ofResponse(request, response), { ...options, unsent });
     } catch (error) {
       stream.end(error as TransportError);
     }
@@ -66,7 +68,7 @@ export function serveSessions(streams: StreamRoutes, options: SessionServiceOpti
     const admission = admit(guard, connectionOf(request).isClient, authorization);
     const leave = guard.requests.lease();
     request.socket.once("close", leave);
-    return (stream) => new Session(stream, admission, options);
+    return (stream) => new Session(stream, admission, unsent.ofSocket(request), { ...options, unsent });
   });
 }
 
@@ -78,8 +80,13 @@ export function socketAuthorizationOf(headers: IncomingHttpHeaders): string | un
   return hex && Buffer.from(hex.slice(AUTHORIZATION_PROTOCOL.length), "hex").toString();
 }
 
+interface SessionOptions extends SessionServiceOptions {
+  readonly unsent: UnsentReplies;
+}
+
 class Session {
-  readonly #options: SessionServiceOptions;
+  readonly #options: SessionOptions;
+  readonly #backlog: Backlog;
   readonly #stream: MessageStream;
   readonly #admission: Admission;
   /** The owner of the token when the last frame arrived. */
@@ -95,14 +102,15 @@ class Session {
   #isPaused = false;
   #isEnded = false;
 
-  constructor(stream: MessageStream, admission: Admission, options: SessionServiceOptions) {
-    const { dispatcher, leaders, limits, runtime } = options;
+  constructor(stream: MessageStream, admission: Admission, backlog: Backlog, options: SessionOptions) {
+    const { dispatcher, leaders, limits, runtime, unsent } = options;
+    this.#backlog = backlog;
     this.#options = options;
     this.#stream = stream;
     this.#admission = admission;
     this.#principal = admission.principal;
     this.#account = dispatcher.openAccount(
-      () => limits.replyBytesMax - this.#replies.bytes,
+      () => Math.min(limits.replyBytesMax - this.#replies.bytes, Math.max(unsent.room, FRAME_BYTES)),
       () => this.#principal,
     );
     this.#replies = new SendQueue({
@@ -112,6 +120,7 @@ class Session {
       keep: unpooledReply,
       onSent: () => this.#onSent(),
     });
+    backlog.include(() => this.#replies.bytes);
     this.#idleTimer = new IdleTimer(runtime, limits.silenceMs, () => {
       const message = `Cannot serve the client: it was silent for ${limits.silenceMs} ms`;
       this.#end(new TransportError("KHONSU_CLIENT_TOO_SLOW", message));
@@ -152,9 +161,11 @@ class Session {
     const { replyBytesMax } = this.#options.limits;
     this.#replies.put(reply, bytes);
     if (this.#replies.bytes > replyBytesMax) this.#end(tooSlow(replyBytesMax));
+    this.#backlog.update();
   }
 
   #onSent(): void {
+    this.#backlog.update();
     if (this.#isPaused && this.#replies.bytes <= this.#options.limits.replyBytesSoft) {
       this.#isPaused = false;
       this.#idleTimer.begin();
