@@ -1,7 +1,8 @@
+/// <reference lib="esnext.temporal" />
 /** When a recurring mutation runs: at the multiples of a period, or by a cron expression in a time zone. */
 
 import { messageOf } from "@khonsu/core/errors";
-import { Cron } from "croner";
+import { Cron, CronPattern } from "croner";
 
 export interface Schedule {
   readonly everyMs: number | null;
@@ -53,9 +54,56 @@ function periodic(everyMs: number): Schedule {
   return { everyMs, cron: null, next: (time) => (Math.floor(time / everyMs) + 1) * everyMs };
 }
 
-function calendar(expression: string, timezone: string): Schedule {
-  // Without a function it sets no timer. With this rule, listed times run once when the clocks change.
-  const cron = new Cron(expression, { timezone, mode: "5-or-6-parts", fixedTimeRule: "no-wildcard" });
-  const next = (time: number): number => cron.nextRun(new Date(time))?.getTime() ?? NEVER;
-  return { everyMs: null, cron: `${expression} ${timezone}`, next };
+/**
+ * Croner only finds the matching readings of a wall clock, as if that showed UTC. Its own conversion to a
+ * time zone loses runs where the clocks change at midnight. Between two changes of the clocks, a reading and
+ * its time differ by a constant offset, so `next` searches one such stretch after the other.
+ *
+ * An expression with `*` or a step in its time follows the clock. A fixed time runs once, however: at the
+ * change if the clock skips it, and only the first time if the clock repeats it.
+ */
+function calendar(expression: string, timeZone: string): Schedule {
+  const rules = { mode: "5-or-6-parts", fixedTimeRule: "no-wildcard" } as const;
+  // Without a function it sets no timer.
+  const cron = new Cron(expression, { ...rules, utcOffset: 0 });
+  const { isFixedTime } = new CronPattern(expression, undefined, rules);
+  const next = (time: number): number => {
+    for (let from = Math.floor(time) + 1; from < NEVER;) {
+      const { start, end, offset, formerOffset } = stretchAt(from, timeZone);
+      // A fixed time continues from the last reading before the change, also if the clock has jumped.
+      const atChange = start + formerOffset;
+      const earliest = !isFixedTime
+        ? from + offset
+        : from === start
+          ? atChange
+          : Math.max(atChange, from + offset);
+      const reading = cron.nextRun(new Date(earliest - 1));
+      if (reading === null) break;
+      const at = Math.max(start, +reading - offset);
+      if (at < end) return at;
+      from = end;
+    }
+    return NEVER;
+  };
+  return { everyMs: null, cron: `${expression} ${timeZone}`, next };
+}
+
+/** The time from one change of a zone's clocks to the next. All members are in milliseconds. */
+interface Stretch {
+  readonly start: number;
+  readonly end: number;
+  /** By how much the clocks are ahead of UTC, and were before `start`. */
+  readonly offset: number;
+  readonly formerOffset: number;
+}
+
+function stretchAt(time: number, timeZone: string): Stretch {
+  // The default also works in a browser without Temporal.
+  if (timeZone === "UTC") return { start: -NEVER, end: NEVER, offset: 0, formerOffset: 0 };
+  const at = (each: number) => Temporal.Instant.fromEpochMilliseconds(each).toZonedDateTimeISO(timeZone);
+  const offsetAt = (each: number) => at(each).offsetNanoseconds / 1e6;
+  // The search excludes its own time, and a change at `time` begins this stretch.
+  const start = at(time + 1).getTimeZoneTransition("previous")?.epochMilliseconds;
+  const end = at(time).getTimeZoneTransition("next")?.epochMilliseconds ?? NEVER;
+  return { start: start ?? -NEVER, end, offset: offsetAt(time), formerOffset: offsetAt((start ?? time) - 1) };
 }
