@@ -58,6 +58,8 @@ export type CallErrorCode =
   | "KHONSU_PERMISSION_DENIED"
   | "KHONSU_OVERLOADED"
   | "KHONSU_UNAVAILABLE"
+  /** The store lacks the disk space or the memory for the call, which was rolled back. */
+  | "KHONSU_STORAGE_FULL"
   | "KHONSU_TIMEOUT"
   /** The call may have been applied. Sending it again with its id returns the outcome. */
   | "KHONSU_IN_DOUBT"

@@ -47,9 +47,21 @@ export interface Call extends CallIdentity {
   readonly onFailure: ((error: unknown) => void) | undefined;
 }
 
-/** AP-9: the reply to a call that has failed. Only an `AppError`, a timeout and a violation say why. */
-export function failureReply(
-  { job, name, onFailure, user }: Pick<Call, "job" | "name" | "onFailure"> & Partial<Pick<Call, "user">>,
+type FailedCall = Pick<Call, "job" | "name" | "onFailure"> & Partial<Pick<Call, "user">>;
+
+/**
+ * AP-9: the reply to a call whose transaction has failed. A lack of room is no fault of the function. Its
+ * message names nodes and paths, so only the log gets that.
+ */
+export function failureReply(call: FailedCall, error: unknown, environment: Environment): string {
+  if (!isKhonsuError(error, "KHONSU_STORAGE_FULL")) return thrownReply(call, error, environment);
+  environment.onEvent({ kind: "storeFailed", error });
+  return refusal("KHONSU_STORAGE_FULL", `The store has no room for ${call.name}. Nothing was changed`);
+}
+
+/** AP-9: the reply to code of the app that has thrown. Only an `AppError`, a timeout and a violation say why. */
+export function thrownReply(
+  { job, name, onFailure, user }: FailedCall,
   thrown: unknown,
   environment: Environment,
 ): string {
@@ -113,6 +125,11 @@ const OUTAGE_CODES: readonly unknown[] = [
   "KHONSU_NODE_STOPPED",
   "KHONSU_NODE_NOT_READY",
   "KHONSU_ABORTED",
+  "KHONSU_OVERLOADED",
+  "KHONSU_LOG_FULL",
+  "KHONSU_REPLICA_BEHIND",
+  "KHONSU_CLOCK_SKEW",
+  "KHONSU_TIMESTAMP_LIMIT",
 ];
 
 /** Whether a transaction that has ended with this error may have committed. */

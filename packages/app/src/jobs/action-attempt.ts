@@ -2,7 +2,7 @@
 import type { AppFunction } from "../definition.ts";
 import { CallError, isAppError } from "../errors.ts";
 import { validArguments } from "../execution/admission.ts";
-import { failureReply, withinLimit } from "../execution/call.ts";
+import { thrownReply, withinLimit } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
 import { StuckError } from "../execution/stuck-calls.ts";
 import { type AppCode, inOwnJob } from "../execution/supervisor.ts";
@@ -68,7 +68,7 @@ export function attemptAction(
     };
     const failure = (error: unknown, isFinal: boolean): AttemptEnd => {
       const isAbort = controller.signal.aborted && error === controller.signal.reason;
-      const reply = isAbort ? errorReply(error as CallError) : failureReply(identity, error, environment);
+      const reply = isAbort ? errorReply(error as CallError) : thrownReply(identity, error, environment);
       return { reply, error, isFinal };
     };
     const success = (result: unknown): AttemptEnd => {

@@ -87,6 +87,8 @@ export class JobRun {
   readonly #control: JobControl;
   /** The row as the next step expects it. */
   #job: DueJob;
+  /** Whether the store has had no room for the body. */
+  wasRefused = false;
 
   constructor(steps: JobSteps, route: string, job: DueJob, control: JobControl) {
     this.#steps = steps;
@@ -98,7 +100,7 @@ export class JobRun {
   /** Never rejects. If the job is still due afterwards, it has paused, so the runner does not spin. */
   async run(): Promise<void> {
     const { kind } = await this.#takeSteps();
-    if (kind === "unavailable" || kind === "threw") await this.#control.pause();
+    if (kind !== "taken" && kind !== "missed") await this.#control.pause();
   }
 
   /** Resolves with the end of the last step. */
@@ -275,9 +277,15 @@ export class JobRun {
     if (end.kind === "missed" || (end.kind === "taken" && !isHeld)) return end;
     // If only this process has the outcome, or knows that the run has ended, it keeps trying to store that.
     const isOwed = changes.outcome !== undefined || this.#job.runner !== null;
+    const kept = end.kind === "full" ? { ...changes, error: textOf(end.error) } : changes;
+    if (end.kind === "full") {
+      this.wasRefused = true;
+      this.#report("error", attempt, end.error);
+    }
     for (;;) {
-      const stored = await (end.kind === "threw" ? onThrown(end.error) : this.#giveWay(changes));
-      if (!isOwed || stored.kind !== "unavailable" || !(await this.#control.pause())) return stored;
+      const stored = await (end.kind === "threw" ? onThrown(end.error) : this.#giveWay(kept));
+      const isUnserved = stored.kind === "unavailable" || stored.kind === "full";
+      if (!isOwed || !isUnserved || !(await this.#control.pause())) return stored;
     }
   }
 
@@ -311,9 +319,9 @@ export class JobRun {
     return end;
   }
 
-  /** The job may need a shard that is down. That counts no attempt, but lets the jobs behind it run. */
+  /** The job may need a shard that is down or full. That counts no attempt, but lets the jobs behind it run. */
   #giveWay(changes: Partial<Job>): Promise<StepEnd> {
-    return this.#commit((row, table) => table.upsert(this.#postponed({ ...row, ...changes }, SECOND_MS)));
+    return this.#commit((row, table) => rewrite(table, this.#postponed({ ...row, ...changes }, SECOND_MS)));
   }
 
   /** During a rollout, another version may know the function. */
@@ -352,9 +360,7 @@ export class JobRun {
     let changed: Job | undefined;
     const end = await this.#commit((row, table) => {
       changed = change(row);
-      // The arguments may be long, and stay as they are.
-      const { args: _, slot, ...others } = changed;
-      return table.update(slot, others);
+      return rewrite(table, changed);
     });
     if (end.kind === "taken") this.#job = changed!;
     return end;
@@ -388,6 +394,11 @@ export class JobRun {
     if (result === "failed") this.#steps.environment.onEvent({ kind: "jobFailed", name, id, attempt, error });
     this.#control.onEnd?.({ name, id, attempt, result, error });
   }
+}
+
+/** Leaves out the arguments, which may be long and never change. */
+function rewrite(table: JobTable, { args: _, slot, ...others }: Job): unknown {
+  return table.update(slot, others);
 }
 
 function attemptsOf({ attempts = ATTEMPTS_DEFAULT }: AppFunction): number {

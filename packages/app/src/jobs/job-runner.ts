@@ -358,17 +358,13 @@ export class JobRunner {
     const pause = () => this.#pause(signal());
     this.#running.set(key, undefined);
     if (claimed !== undefined && !(await claimed)) await pause();
-    else if (!this.#isClosed)
-      await new JobRun(this.steps, route, job, {
-        runner,
-        now,
-        onAdded,
-        onEnd,
-        settings,
-        overlap: single?.overlap,
-        signal,
-        pause,
-      }).run();
+    else if (!this.#isClosed) {
+      const control = { runner, now, onAdded, onEnd, settings, overlap: single?.overlap, signal, pause };
+      const run = new JobRun(this.steps, route, job, control);
+      await run.run();
+      // The job keeps its slot, so that a backlog does not flood a full store with its postponements.
+      if (run.wasRefused && this.#options.manual === undefined) await pause();
+    }
     this.#running.delete(key);
     free();
     single?.end();

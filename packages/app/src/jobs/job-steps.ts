@@ -22,7 +22,9 @@ export type StepContext = Omit<MutationContext<TableTypes, "internal">, "jobs">;
 
 export type StepEnd =
   /** "missed": another transaction has changed the row. "unavailable": the step may have committed. */
-  { readonly kind: "taken" | "missed" | "unavailable" } | { readonly kind: "threw"; readonly error: unknown };
+  | { readonly kind: "taken" | "missed" | "unavailable" }
+  /** "full": the store has had no room for the step. */
+  | { readonly kind: "threw" | "full"; readonly error: unknown };
 
 export class JobSteps {
   readonly app: RoutedApp;
@@ -92,7 +94,7 @@ export class JobSteps {
     } catch (error) {
       cause = error;
     }
-    return { kind: "threw", error: cause };
+    return { kind: code === "KHONSU_STORAGE_FULL" ? "full" : "threw", error: cause };
   }
 
   /** AP-49: called when a runner sees that keys are still looked for in former locations. Never rejects. */

@@ -1,8 +1,9 @@
 /** Tells the writes that add data from those that a full shard still accepts (TX-63). */
-import { isSystemTable } from "@khonsu/core/internal";
+import { hasNewJob, isJobTable, isSystemTable } from "@khonsu/core/internal";
+import { RowList } from "@khonsu/core/tables";
 import { decodeBatches } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
-import type { Write } from "../shard/transaction.ts";
+import type { KeyOperation, Write } from "../shard/transaction.ts";
 
 /** The approximate memory overhead of a write, excluding its key and rows. */
 const WRITE_BYTES = 512;
@@ -28,7 +29,7 @@ export function firstAddition(writes: readonly Write[], { versions }: ShardState
 
 /** @param storedBytes the size of the key's value; undefined if it has none */
 function addsData({ key, operation }: Write, storedBytes: number | undefined): boolean {
-  if (isSystemTable(key)) return false;
+  if (isSystemTable(key)) return isJobTable(key) && writtenRows(operation).some(holdsNewJob);
   switch (operation.kind) {
     case "rows":
       return operation.steps.some(({ put }) => put !== undefined);
@@ -41,6 +42,23 @@ function addsData({ key, operation }: Write, storedBytes: number | undefined): b
     case "delete":
     case "ensure":
       return false;
+  }
+}
+
+function writtenRows(operation: KeyOperation): Uint8Array[] {
+  if (operation.kind === "put") return [operation.value];
+  if (operation.kind === "rows") return operation.steps.flatMap(({ put }) => put ?? []);
+  if (operation.kind !== "merge") return [];
+  return operation.steps.flatMap(({ change, rows }) => (change === undefined ? [rows] : []));
+}
+
+function holdsNewJob(bytes: Uint8Array): boolean {
+  try {
+    const list = new RowList(bytes);
+    return hasNewJob(list.schema, list.changes ?? list.cells);
+  } catch {
+    // The rows are in an upload, or are damaged.
+    return true;
   }
 }
 

@@ -16,9 +16,8 @@ import { TransactionSequences } from "../rules/transaction-sequences.ts";
 import { type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
 import { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
-import { isSystemTable } from "../system-tables.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
-import type { ConflictPolicy, Entry } from "../transaction/conflict-policy.ts";
+import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import { silence } from "../transaction/operation-queue.ts";
@@ -30,13 +29,9 @@ import {
   type TransactOptions,
 } from "../transaction/options.ts";
 import { type Conflict, transact } from "../transaction/transact.ts";
-import {
-  BufferedRows,
-  type Manager,
-  type TransactionHost,
-  TransactionState,
-} from "../transaction/transaction-state.ts";
+import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
 import type { Watch, WatchOptions } from "../watch/watcher.ts";
+import { addsData } from "./added-data.ts";
 import { historyLimitsOf } from "./commit-history.ts";
 import { StoreContention } from "./contention.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
@@ -567,11 +562,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
   /** Rejects a commit that adds data while the storage accepts none. */
   #requireRoom({ writes }: TransactionState): void {
     if (this.#storage?.refusal === undefined) return;
-    const addsData = ({ operation }: Entry) =>
-      operation instanceof BufferedRows
-        ? operation.rows.some(({ cells }) => cells !== undefined)
-        : operation.kind === "put" || operation.kind === "merge";
-    if (!writes.entries.some((entry) => addsData(entry) && !isSystemTable(entry.key))) return;
+    if (!writes.entries.some(addsData)) return;
     const refusal = this.#storage.refusal();
     if (refusal !== undefined) throw refusal;
   }

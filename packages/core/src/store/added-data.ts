@@ -1,0 +1,38 @@
+/** Tells the writes that add data from those that a full embedded store still accepts. */
+import type { RecordBatch } from "apache-arrow";
+import { cellsOfRow } from "../engine/cells/cell-types.ts";
+import { RowBuffer } from "../engine/row-buffer.ts";
+import { batchOfValue, NEWEST } from "../engine/value.ts";
+import { hasNewJob, isJobTable, isSystemTable } from "../system-tables.ts";
+import type { Entry } from "../transaction/conflict-policy.ts";
+import { isAddition, MergeOperation } from "../transaction/merge-operation.ts";
+import { toBatch } from "../values/stored-value.ts";
+
+export function addsData({ key, operation }: Entry): boolean {
+  if (isSystemTable(key)) return isJobTable(key) && addsJob(operation);
+  if (operation instanceof RowBuffer) return operation.rows.some(({ cells }) => cells !== undefined);
+  return operation.kind === "put" || operation.kind === "merge";
+}
+
+function addsJob(operation: Entry["operation"]): boolean {
+  if (operation instanceof RowBuffer) return buffersNewJob(operation);
+  if (operation.kind === "put") return holdsNewJob(batchOfValue(operation.value, NEWEST));
+  for (let each = operation instanceof MergeOperation ? operation : undefined; each; each = each.previous) {
+    const { step } = each;
+    if (step instanceof RowBuffer && buffersNewJob(step)) return true;
+    if (isAddition(step) && holdsNewJob(toBatch(step.rows))) return true;
+  }
+  return false;
+}
+
+function buffersNewJob({ rows, schema }: RowBuffer): boolean {
+  return hasNewJob(
+    schema,
+    rows.map(({ cells }) => cells ?? []),
+  );
+}
+
+function holdsNewJob(batch: RecordBatch): boolean {
+  const rows = Array.from({ length: batch.numRows }, (_, row) => cellsOfRow(batch.schema, batch, row));
+  return hasNewJob(batch.schema, rows);
+}
