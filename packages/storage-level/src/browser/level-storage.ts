@@ -3,6 +3,7 @@ import type { LevelDatabase } from "../database.ts";
 import { DatabaseStorage } from "../database-storage.ts";
 import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "../options.ts";
 import { openIndexedDb } from "./indexed-db.ts";
+import { browserNavigator } from "./platform.ts";
 import { Quota } from "./quota.ts";
 import { acquireLock } from "./web-lock.ts";
 
@@ -19,6 +20,11 @@ export class LevelStorage extends DatabaseStorage {
     const settings = settingsOf(options);
     const { location, reserveBytes } = settings;
     const database = await openIndexedDb(location, await acquireLock(settings));
+    // A browser that is short of space may otherwise delete the database. Its user may take long to agree.
+    if (settings.sync)
+      void browserNavigator()
+        .storage?.persist?.()
+        .catch(() => false);
     const space = new Quota(location, reserveBytes);
     await space.measure();
     return LevelStorage.over(database, { ...settings, space });

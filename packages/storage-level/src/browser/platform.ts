@@ -5,7 +5,11 @@ export interface BrowserNavigator {
   readonly locks?: {
     request(name: string, options: { signal: AbortSignal }, hold: () => Promise<void>): Promise<void>;
   };
-  readonly storage?: { estimate?(): Promise<{ readonly usage?: number; readonly quota?: number }> };
+  readonly storage?: {
+    estimate?(): Promise<{ readonly usage?: number; readonly quota?: number }>;
+    /** A worker lacks it. */
+    persist?(): Promise<boolean>;
+  };
 }
 
 export interface IndexedDatabase {

@@ -183,6 +183,17 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(await second.evaluate(() => program.keys())).toEqual([]);
   });
 
+  test("opening a store requests that the browser keeps it, and does not wait for the answer", async () => {
+    const page = await tabWith("kept", 1);
+    const requests = await page.evaluate(async () => {
+      let count = 0;
+      navigator.storage.persist = () => new Promise(() => count++);
+      await program.close().then(() => program.open({ location: "kept" }));
+      return count;
+    });
+    expect(requests).toBe(1);
+  });
+
   test("near the quota, commits that add data are rejected while deletions work", async () => {
     const page = await tabWith("estimate", 1);
     const report = (usage: number) =>
