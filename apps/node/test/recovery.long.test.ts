@@ -143,7 +143,8 @@ test("the folders of crashed nodes have the last commits, and name the shards th
     await cluster.close();
   }
   for (const folder of folders) {
-    const { stderr } = await khonsu("backup", `${folder}.khonsu`, "--dir", folder);
+    const { status, stderr } = await khonsu("backup", `${folder}.khonsu`, "--dir", folder);
+    expect(status).toBe(1);
     expect(stderr).toMatch(/THE KEYS OF SHARDS? [\d, ]+ ARE MISSING/);
     await khonsu("restore", `${folder}.khonsu`, "--dir", place("joined"));
   }

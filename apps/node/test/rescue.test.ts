@@ -55,7 +55,7 @@ test.each(CAUSES)("a copy starts again as a rescue after %s, and names what is p
 test.each([
   ["a cluster that lacks keys", false, undefined, 1],
   ["a cluster with an earlier copy of them", false, 0, undefined],
-  ["a folder that lacks keys", true, undefined, undefined],
+  ["a folder that lacks keys", true, undefined, 1],
 ])("the exit status after a copy from %s", async (_, isPartial, shard, status) => {
   const report = { shards: [], partial: [], migrated: [{ owner: 1, shard }], doubtful: [], unchecked: [] };
   const transact: StoreClient["transact"] = async (_, { onAge } = {}) =>

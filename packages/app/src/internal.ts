@@ -25,8 +25,8 @@ export {
   type JobChanges,
   type JobFilter,
   jobSettingsOf,
+  type Outages,
   pauseJobs,
-  pauseRestoredJobs,
   resumeJobs,
   retryJobs,
 } from "./jobs/job-admin.ts";

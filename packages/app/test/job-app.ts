@@ -15,6 +15,8 @@ export interface JobBodies {
   readonly other?: (context: Context, owner: string) => unknown;
   readonly charge?: Omit<ActionOptions<typeof tables, typeof owner, unknown>, "args">;
   readonly notify?: () => unknown;
+  /** Of `credit` and `other`. Default: 3. */
+  readonly attempts?: number;
   readonly everyMs?: number;
   readonly tick?: (context: Context) => unknown;
   readonly route?: string;
@@ -27,7 +29,7 @@ export function jobApp(bodies: JobBodies = {}) {
     mutation({
       access: "internal",
       args: owner,
-      attempts: 3,
+      attempts: bodies.attempts ?? 3,
       async run(context, name) {
         await add(context, name, amount);
         await after?.(context, name);

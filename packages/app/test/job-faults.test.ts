@@ -6,6 +6,7 @@ import { cancelJobs, pauseJobs, resumeJobs, retryJobs } from "../src/jobs/job-ad
 import { ChildIds } from "../src/jobs/job-id.ts";
 import { readState } from "../src/jobs/job-settings.ts";
 import { jobTable } from "../src/jobs/job-table.ts";
+import { add } from "./bank.ts";
 import { balances, type Context, finished, type JobBodies, startJobs, storedJobs } from "./job-app.ts";
 import { embedded, STORES, type TestStore, wallClockOf } from "./stores.ts";
 
@@ -97,7 +98,7 @@ describe.each(STORES)("on %s", (_, open) => {
     await on.runtime.elapse(2000);
     expect(await balances(on)).toEqual({ other: 100 });
     await finished(on, pauseJobs(on.store));
-    expect(await finished(on, resumeJobs(on.store, "credit"))).toBe(false);
+    expect(await finished(on, resumeJobs(on.store, "credit"))).toMatchObject({ staysPaused: true });
     await finished(on, resumeJobs(on.store));
     await on.runtime.elapse(11_000);
     expect(await balances(on)).toEqual({ other: 100, before: 1, after: 1 });
@@ -159,7 +160,61 @@ test("a job that ends the process uses its attempts, and the jobs beside it lose
   expect(await storedJobs(on)).toMatchObject([{ state: "failed", attempt: 3, args: '"bad"' }]);
 });
 
-test("so does a finish that ends the process", async () => {
+test("a mutation with one attempt ends the process once, and those beside it still run", async () => {
+  await using on = await embedded();
+  const { credit, elapse, perform, state } = await supervised(on, (crash) => ({
+    attempts: 1,
+    credit: (_, name) => name === "bad" && crash(),
+  }));
+  await perform(({ jobs }) =>
+    times(30, (i) => jobs.add(credit, i === 10 ? "bad" : "good", { afterMs: 100 })),
+  );
+  await elapse(120);
+  expect([state.crashes, await balances(on)]).toEqual([1, { good: 29 }]);
+  expect(await storedJobs(on)).toMatchObject([{ state: "failed", attempt: 1, args: '"bad"' }]);
+});
+
+test.each(["credit", "charge"] as const)(
+  "ends of the process between successes do not pause %s",
+  async (name) => {
+    await using on = await embedded();
+    let starts = 0;
+    const made = await supervised(on, (crash) => {
+      // Each process ends in its third run, and all of them before the first lease does.
+      let runsLeft = starts++ < 6 ? 3 : Number.POSITIVE_INFINITY;
+      const run = () => --runsLeft === 0 && crash();
+      return {
+        credit: run,
+        charge: { timeoutMs: 20_000, run, finish: (context, owner) => add(context, owner, 1) },
+      };
+    });
+    await made.perform(({ jobs }) => times(30, () => jobs.add(made[name], "ann", { afterMs: 100 })));
+    await made.elapse(120);
+    const { settings } = await finished(on, on.store.transact(readState));
+    expect([made.state.crashes, settings.stuck, await balances(on)]).toEqual([6, [], { ann: 30 }]);
+  },
+);
+
+test("a function is not paused if it succeeds between its stuck runs", async () => {
+  await using base = await embedded();
+  let workMs = 0;
+  const runtime = Object.create(base.runtime, {
+    now: { value: () => base.runtime.now() + workMs },
+    random: { value: () => base.runtime.random() },
+  });
+  const on = { ...base, runtime };
+  const loop = ({ tables }: Context, name: string): void => {
+    for (; name === "bad"; workMs += 10) void tables.accounts.get("ann");
+  };
+  const { credit, perform } = await startJobs(on, { attempts: 1, credit: loop });
+  for (let round = 0; round < 8; round++) {
+    await perform(({ jobs }) => jobs.add(credit, round % 2 === 0 ? "bad" : "good"));
+    await base.runtime.elapse(5000);
+  }
+  expect(await balances(on)).toEqual({ good: 4 });
+});
+
+test("a finish that ends the process uses its attempts", async () => {
   await using on = await embedded();
   const { charge, elapse, perform, state } = await supervised(on, (crash) => ({
     charge: { attempts: 1, timeoutMs: 100, run() {}, finish: crash },
@@ -285,6 +340,7 @@ test("an operator retries failed jobs with their ids and keys, and cancels other
   await perform(({ jobs }) => jobs.add(credit, "newer", { key: "replaced", afterMs: 3_600_000 }));
   expect(await finished(on, cancelJobs(on.store, { ids: [ids[2]!, ids[4]!, "none"] }))).toEqual({
     changed: 1,
+    silent: [],
     refused: [
       { id: ids[4], why: "it is an action that has begun" },
       { id: "none", why: "there is no such job" },
@@ -292,6 +348,7 @@ test("an operator retries failed jobs with their ids and keys, and cancels other
   });
   expect(await finished(on, retryJobs(on.store, { state: "failed" }, wallClockOf(on)))).toEqual({
     changed: 2,
+    silent: [],
     refused: [{ id: ids[1], why: "a newer job has its key" }],
   });
   expect(await storedJobs(on)).toContainEqual(

@@ -1,6 +1,7 @@
 /** AP-49, AP-50: a key keeps finding its job through deployments. */
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
+import { MARKER_SLOT } from "@khonsu/core/internal";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { AppError, app, type Migration } from "../src/index.ts";
@@ -11,10 +12,9 @@ import {
   pauseJobs,
   resumeJobs,
   retryJobs,
-  type StoredJob,
 } from "../src/jobs/job-admin.ts";
 import { isMoving } from "../src/jobs/job-settings.ts";
-import { jobTable, jobTableOf, MARKER_SLOT } from "../src/jobs/job-table.ts";
+import { jobTable, jobTableOf } from "../src/jobs/job-table.ts";
 import { describeRoute, routeFor, withPartitionCount } from "../src/route.ts";
 import { finished } from "./job-app.ts";
 import { embedded, STORES, start, type TestStore, wallClockOf } from "./stores.ts";
@@ -118,11 +118,7 @@ async function deploy(
 
 /** The routes of the jobs that do not recur. */
 async function routesOf(on: TestStore): Promise<string[]> {
-  const jobs: StoredJob[] = [];
-  const collect = async (): Promise<void> => {
-    for await (const page of findJobs(on.store, {})) jobs.push(...page);
-  };
-  await finished(on, collect());
+  const { jobs } = await finished(on, findJobs(on.store, {}));
   return jobs.flatMap(({ key, route }) => (key === undefined ? [] : describeRoute(route))).sort();
 }
 
@@ -324,7 +320,7 @@ describe("a failed job that is retried", () => {
     await old.close();
     await asFormat1(on, "holds");
     const { pay } = await deploy(on, { route: "elsewhere" });
-    expect(await retry(on)).toEqual({ changed: 1, refused: [] });
+    expect(await retry(on)).toEqual({ changed: 1, refused: [], silent: [] });
     expect(await pay({ key: "k" })).toBe(true);
   });
 
@@ -334,7 +330,7 @@ describe("a failed job that is retried", () => {
     await hold({ shop: 1, key: "k", afterMs: 100 });
     await on.runtime.elapse(1000);
     await hold({ shop: 2, key: "k" });
-    expect(await retry(on)).toEqual({ changed: 1, refused: [] });
+    expect(await retry(on)).toEqual({ changed: 1, refused: [], silent: [] });
     expect([await pay({ shop: 1, key: "k" }), await pay({ shop: 2, key: "k" })]).toEqual([true, true]);
   });
 });
@@ -402,5 +398,9 @@ test("an operator cancels the jobs of a function under all its names", async () 
   await using on = await embedded();
   await (await deploy(on)).hold({ key: "former" });
   await (await deploy(on, { names: ["release", "free"] })).hold({ key: "present" });
-  expect(await finished(on, cancelJobs(on.store, { name: "free" }))).toEqual({ changed: 2, refused: [] });
+  expect(await finished(on, cancelJobs(on.store, { name: "free" }))).toEqual({
+    changed: 2,
+    refused: [],
+    silent: [],
+  });
 });

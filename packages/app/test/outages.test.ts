@@ -7,6 +7,9 @@ import { z } from "zod";
 import { TestCluster } from "../../testkit/src/simulator/cluster/test-cluster.ts";
 import { newCallId } from "../src/call-id.ts";
 import { app, type Migration, startApp } from "../src/index.ts";
+import { cancelJobs, findJobs, pauseJobs, resumeJobs, retryJobs } from "../src/jobs/job-admin.ts";
+import { copySettings } from "../src/jobs/job-settings.ts";
+import { jobTable } from "../src/jobs/job-table.ts";
 import { resultOf } from "../src/reply.ts";
 import type { QueryState } from "../src/watch/query-state.ts";
 import { start, wallClockOf } from "./stores.ts";
@@ -251,4 +254,48 @@ test("AP-58: a stored deployment of format 1 is resumed", async () => {
   subject.stopShard();
   const { running } = await start(shopApp(), subject);
   expect(await runtime.settle(running.anonymous.till({ shop }))).toBe(0);
+});
+
+test.each(SHARDS)("AP-54: without shard %i, an operator controls the jobs of the others", async (down) => {
+  using subject = await open(down);
+  const { remoteShop, runtime, shop, store } = subject;
+  const settle = <T>(promise: Promise<T>) => runtime.settle(promise, 3_600_000);
+  const { running } = await start(shopApp(), subject);
+  const [, id] = await settle(
+    Promise.all([shop, remoteShop].map((shop) => running.anonymous.tipLater({ shop }))),
+  );
+  await settle(running.close());
+  subject.stopShard();
+  const silent = [down];
+
+  const pausing = pauseJobs(store, "tip");
+  await runtime.elapse(1000);
+  const key = layout.keys[layout.numberOfKey("shop", shop)!]!;
+  const marker = await settle(store.transact((tx) => jobTable(tx, key).get("declared")));
+  expect(marker?.args, "the pause waits for the silent shard").toContain('"paused":["tip"]');
+  expect(await settle(pausing)).toMatchObject({ silent });
+
+  const found = await settle(findJobs(store, { name: "tip" }));
+  expect(found).toMatchObject({ jobs: { length: 2 }, silent });
+  const { route, key: _, ...job } = found.jobs.find((each) => each.id === id)!;
+  const failed = { ...job, slot: `tip!${id}:${id}`, state: "failed" };
+  await settle(
+    store.transact((tx) =>
+      Promise.all([jobTable(tx, route).delete(job.slot), jobTable(tx, route).upsert(failed)]),
+    ),
+  );
+  const done = { changed: 1, refused: [], silent };
+  expect(await settle(retryJobs(store, { state: "failed" }, wallClockOf(subject)))).toEqual(done);
+  expect(await settle(cancelJobs(store, { ids: [id!] }))).toEqual(done);
+
+  // The settings may have missed the pause, and a deployment copies them.
+  await subject.startShard();
+  await settle(copySettings(store));
+  const again = (await start(shopApp(), subject)).running;
+  await runtime.elapse(80_000);
+  expect(await settle(again.anonymous.till({ shop }))).toBe(0);
+  subject.stopShard();
+  expect(await settle(resumeJobs(store))).toEqual({ silent, staysPaused: false });
+  await runtime.elapse(80_000);
+  expect(await settle(again.anonymous.till({ shop }))).toBe(100);
 });

@@ -309,8 +309,8 @@ const ofJobs: readonly Mutant[] = [
     name: "ap-54-new-table-unpaused",
     description: "A new job table does not get the settings.",
     file: app("jobs/job-settings.ts"),
-    search: "attempt: FORMAT, args: textOf(settings)",
-    replace: "attempt: FORMAT, args: null",
+    search: "args: textOfSettings(settings)",
+    replace: "args: null",
     trial: jobTests("job-faults"),
   },
 ];

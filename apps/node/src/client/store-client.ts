@@ -51,6 +51,8 @@ export type ClientWatchOptions = KeySelection & {
 export interface StoreClient extends AsyncDisposable, UploadingStore {
   /** Whether the store is one node without its cluster, so that every read is "available". */
   readonly isPartial?: boolean;
+  /** Whether that node lacks shards or cannot tell, or has a damaged log. */
+  readonly lacksData?: boolean;
   /** Begins a transaction that the caller commits. */
   begin(options: { readonly isolation?: IsolationLevel | undefined }): OpenTransaction;
   /** Runs the body in a transaction. The body may run more than once. */

@@ -10,7 +10,7 @@ import { type ConnectionFlags, withConnection } from "../flags/options.ts";
 export function backupCommand(): Command {
   const command = new Command("backup")
     .description(
-      "Writes a snapshot of all keys into one file while other clients continue. The file has a checksum, and appears only when it is complete. It can be restored to any cluster, or to a store in a directory.",
+      "Writes a snapshot of all keys into one file while other clients continue. The file has a checksum, and appears only when it is written. It can be restored to any cluster, or to a store in a directory. If keys are missing, the file is kept and the exit status is 1.",
     )
     .argument("<file>", "backup file to write")
     .option("--quiet", "do not show progress")
@@ -40,6 +40,6 @@ async function backup(
   await using store = await openStore(flags, { readOnly: true, salvage: salvageOf(flags) });
   const progress = createProgress(flags.quiet === true);
   const { rows, keys, incomplete } = await copyWith(store, flags, (source) => backUp(source, path, progress));
-  reportIncomplete(store, incomplete);
+  reportIncomplete(incomplete);
   process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

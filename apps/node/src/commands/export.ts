@@ -60,6 +60,6 @@ async function exportFile(path: string, flags: ExportFlags): Promise<void> {
   const { rows, keys, incomplete } = await copyWith(store, flags, (source) =>
     run(source, path, flags, progress),
   );
-  reportIncomplete(store, incomplete);
+  reportIncomplete(incomplete);
   process.stderr.write(`${counted(rows, "row")} of ${counted(keys, "key")}\n`);
 }

@@ -38,14 +38,15 @@ function listCommand(): Command {
     .addOption(new Option("--state <state>", "only the jobs in this state").choices(STATES))
     .option("--limit <count>", "the most jobs to list", wholeNumber(1, Number.MAX_SAFE_INTEGER), 1000)
     .action(async (name: string | undefined, flags: ListFlags) => {
-      const [[{ openStore }, { listJobs }], { writeBatches }] = await Promise.all([
+      const [[{ openStore }, { listJobs, requireAllShards }], { writeBatches }] = await Promise.all([
         loading(),
         import("@khonsu/files"),
       ]);
       await using store = await openStore(flags, { readOnly: true });
-      const { batch, notes } = await listJobs(store, { name, state: flags.state }, flags.limit);
+      const { batch, notes, silent } = await listJobs(store, { name, state: flags.state }, flags.limit);
       await writeBatches(flags.output, [batch], { ...flags, escapesFormulas: flags.escapeFormulas });
       for (const note of notes) process.stderr.write(`${note}\n`);
+      requireAllShards({ silent }, "listed");
     });
   return withConnection(withOutput(command));
 }

@@ -11,7 +11,7 @@ interface RestoreFlags extends ConnectionFlags {
   readonly restart?: true;
   readonly fillMissing?: true;
   readonly setAside?: true;
-  readonly pauseJobs?: true;
+  readonly runJobs?: true;
   readonly quiet?: true;
 }
 
@@ -29,7 +29,7 @@ export function restoreCommand(): Command {
     .option("--restart", "start again, ignoring an interrupted restore of another backup")
     .option("--fill-missing", "create the partitions that a rescued backup lacks, without rows")
     .option("--set-aside", "put rescued rows that do not fit their partitioned table into a new table")
-    .option("--pause-jobs", "pause all jobs until khonsu jobs resume, as a copy for testing needs")
+    .option("--run-jobs", "let the jobs of an app run, which are otherwise paused until khonsu jobs resume")
     .option("--quiet", "do not show progress")
     .action(restoreFile);
   return withConnection(command);

@@ -49,6 +49,7 @@ test("stored jobs of format 1 run after a restore, once their data is there", as
     testPath("app/jobs-1.khonsu"),
     "--exists",
     "replace",
+    "--run-jobs",
     "--address",
     address!,
   );
@@ -68,13 +69,7 @@ test("stored jobs of format 1 run after a restore, once their data is there", as
 /** The backup has jobs with origins, a job that runs singly, and the claim of a runner that has died. */
 test("stored jobs of format 2 are restored paused, listed, and run once they are resumed", async () => {
   const { effects, khonsu, warnings } = await open(1);
-  const restored = await khonsu(
-    "restore",
-    testPath("app/jobs-2.khonsu"),
-    "--exists",
-    "replace",
-    "--pause-jobs",
-  );
+  const restored = await khonsu("restore", testPath("app/jobs-2.khonsu"), "--exists", "replace");
   expect(restored).toMatchObject({
     status: 0,
     stderr: expect.stringContaining("4 jobs restored, and paused"),
@@ -90,8 +85,8 @@ test("stored jobs of format 2 are restored paused, listed, and run once they are
 
 test("a node without the app names the restored jobs, and warns that it does not run them", async () => {
   const { khonsu, warnings } = await open(1, false);
-  const restored = await khonsu("restore", testPath("app/jobs-2.khonsu"));
-  expect(restored.stderr).toMatch(/4 jobs restored.*--pause-jobs/);
+  const restored = await khonsu("restore", testPath("app/jobs-2.khonsu"), "--run-jobs");
+  expect(restored.stderr).toMatch(/4 jobs restored, which the app will run/);
   await expect.poll(warnings, PATIENTLY).toMatch(/due jobs of expire, tick, but has no app/);
 });
 

@@ -66,7 +66,8 @@ class SimulatedWorld implements World {
     const read = async function* () {
       yield* chunks;
     };
-    if (chunks.length > 0) await this.settle(restore(this.#cluster.node(1).session(), read));
+    if (chunks.length > 0)
+      await this.settle(restore(this.#cluster.node(1).session(), read, { runJobs: true }));
     await this.settle(this.deploy(this.#version));
   }
 

@@ -77,6 +77,7 @@ test("a damaged entry is named by the status, and by a command that reads the fo
   const { stdout, stderr } = await runKhonsu("scan", "--keys", "--dir", folder);
   expect(stderr).toMatch(/the log of shard 0 is damaged at entry \d+\. ALL ITS LATER CHANGES ARE MISSING/);
   expect(stdout).toContain("before");
+  expect(await runKhonsu("backup", `${folder}.khonsu`, "--dir", folder)).toMatchObject({ status: 1 });
   const node = await cluster.start(1);
   await expect
     .poll(() => node.status().problems.join(), { timeout: 20_000 })

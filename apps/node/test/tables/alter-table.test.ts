@@ -27,7 +27,7 @@ test("backup saves what is readable in a directory that an earlier ALTER TABLE h
   expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining("--skip-unreadable")]);
   const types = ["--column-types", "goods=sku: int32, price: float64"];
   const saved = await run("backup", file, "--dir", damaged, "--skip-unreadable", ...types);
-  expect(saved.status, saved.stderr).toBe(0);
+  expect(saved.status, saved.stderr).toBe(1);
   expect(saved.stderr).toContain('skipped "prices": the types of the columns "price" are lost');
   await run("restore", file, "--dir", restored);
   expect((await run("get", "other", "--dir", restored)).stdout).toBe("id,n\n1,5\n");

@@ -1,13 +1,14 @@
 /** BK-5, BK-6: backups and restores of partitioned tables, in an embedded store and in a cluster. */
 import { createReadStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { backup, backupFrames, restore as restoreCluster } from "@khonsu/cluster";
+import { Readable } from "node:stream";
+import { backup, backupFrames, restore as restoreCluster, verifyBackup } from "@khonsu/cluster";
 import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, rowType } from "@khonsu/core";
 import { internalsOf, partitionKey, partitionNameOf } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files";
 import { Int32, tableFromArrays } from "apache-arrow";
-import { afterAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/cluster-client.ts";
 import { clientOf } from "../../src/client/embedded-store.ts";
 import type { StoreClient } from "../../src/client/store-client.ts";
@@ -207,4 +208,33 @@ test("the functions of the cluster restore into an empty one only, and back it u
   writeFileSync(path, Buffer.concat(chunks));
   await restore(copy, path, FAIL, quiet);
   expect(await shopRows(copy)).toEqual(rows);
+});
+
+test("the function backup rejects after it has written a table that lacks partitions", async () => {
+  const own = await LocalCluster.open(1);
+  onTestFinished(() => own.close());
+  const session = own.node(1).session();
+  const lacking = await backupWith(source, (key) => partitionNameOf(key)?.number !== 2);
+  await expect(restoreCluster(session, () => createReadStream(lacking))).rejects.toMatchObject(LACKS);
+  const chunks: Uint8Array[] = [];
+  await expect(backup(session, { write: async (bytes) => void chunks.push(bytes) })).rejects.toMatchObject(
+    LACKS,
+  );
+  await verifyBackup(Readable.from(chunks));
+});
+
+test("a restore pauses the jobs of its target before it replaces any key", async () => {
+  const store = await embedded();
+  const jobs = join(import.meta.dirname, "../app/jobs-2.khonsu");
+  await restore(store, jobs, { ...FAIL, runJobs: true }, quiet);
+  const written: string[] = [];
+  const watching = (async () => {
+    for await (const { changes } of store.watch({})) {
+      written.push(...changes.map(({ key }) => key));
+      if (written.includes("counts")) return written.length - changes.length;
+    }
+    return 0;
+  })();
+  await restore(store, jobs, REPLACE, quiet);
+  expect(written.slice(0, await watching)).toContain("counts/khonsu.jobs.v1");
 });

@@ -39,7 +39,7 @@ test("the folders of two nodes, each with some partitions, give the whole tables
     const split = await khonsu("export", path(`split-${i}`), "--split", "--prefix", "sales", "--dir", folder);
     for (const { status, stderr } of [saved, exported, split]) {
       expect(stderr).toMatch(/^MISSING: "sales" lacks partitions? .* of 4$/m);
-      expect(status).toBe(0);
+      expect(status).toBe(1);
     }
     const found = exported.stdout.trimEnd().split("\n").slice(1);
     expect(split.stderr).toContain(`${found.length} rows of 1 key`);

@@ -59,7 +59,7 @@ export function failureReply(call: FailedCall, error: unknown, environment: Envi
   return refusal("KHONSU_STORAGE_FULL", `The store has no room for ${call.name}. Nothing was changed`);
 }
 
-/** AP-9: the reply to code of the app that has thrown. Only an `AppError`, a timeout and a violation say why. */
+/** AP-9: the reply to an error of the app's code. Only an `AppError`, a timeout and a violation say why. */
 export function thrownReply(
   { job, name, onFailure, user }: FailedCall,
   thrown: unknown,

@@ -75,9 +75,13 @@ export function beginsWithBody(definition: AppFunction | undefined, job: DueJob)
   return !isInRun(job) && attempt >= runsOf(definition, job);
 }
 
-/** Whether the next step runs code of the app that has been interrupted before. */
+/**
+ * Whether the next step runs code of the app that an end of the process has to count against. That holds for
+ * a job that has been interrupted before, and for a mutation that must not run a second time.
+ */
 export function runsSingly(definition: AppFunction | undefined, job: DueJob): boolean {
-  if (!wasInterrupted(job) || isInRun(job)) return false;
+  const runsOnce = definition?.kind === "mutation" && definition.attempts === 1;
+  if (!(runsOnce || wasInterrupted(job)) || isInRun(job)) return false;
   return beginsWithBody(definition, job) || (definition?.kind === "action" && job.state !== STATE.failed);
 }
 
@@ -116,7 +120,7 @@ export class JobRun {
       if (state === STATE.recurring && recurring?.route === this.#route)
         return this.#runRecurring(definition, recurring.schedule);
     } else if (definition?.kind === "action" && state !== STATE.recurring) {
-      if (isInRun(this.#job)) return this.#noteInterruption();
+      if (isInRun(this.#job)) return this.#noteInterruption(definition);
       if (!beginsWithBody(definition, this.#job)) return this.#runAction(definition);
       return this.#finish(definition, state === STATE.finishing ? undefined : LOST_ATTEMPT);
     }
@@ -186,10 +190,11 @@ export class JobRun {
   }
 
   /** AP-52: the lease of an action has ended, and its runner has stored no end of the attempt. */
-  async #noteInterruption(): Promise<StepEnd> {
-    const { function: name, runner } = this.#job;
+  async #noteInterruption(definition: AppFunction): Promise<StepEnd> {
+    const { attempt, dueAt, function: name, runner } = this.#job;
+    const begunAt = +dueAt - definition.action!.timeoutMs - backoffMaxMs(attempt);
     const end = await this.#commit(({ slot }, table) => table.update(slot, { runner: NO_RUNNER }));
-    if (end.kind === "taken" && runner === RUN.singly) this.#steps.stuck.add(name);
+    if (end.kind === "taken" && runner === RUN.singly) this.#steps.stuck.add(name, begunAt);
     return end;
   }
 
@@ -240,7 +245,7 @@ export class JobRun {
     const { attempt, changes = {}, onThrown, schedule } = run;
     const mayRun = this.#steps.stuck.permit(this.#job.function);
     // A `finish` right after its `run` has the lease of that one.
-    const needsLease = wasInterrupted(this.#job) && !isInRun(this.#job);
+    const needsLease = runsSingly(this.#steps.functionOf(this.#job.function), this.#job);
     const begun = needsLease ? await this.#beginSingly(onThrown) : undefined;
     if (begun !== undefined) return begun;
     const { id } = this.#job;
@@ -295,14 +300,14 @@ export class JobRun {
    */
   async #beginSingly(onThrown: Failure): Promise<StepEnd | undefined> {
     const { runner } = this.#control;
-    if (this.#job.runner !== NO_RUNNER && this.#job.runner !== runner) {
+    const leaseMs = 2 * this.#steps.environment.limits.timeoutMs;
+    if (![null, NO_RUNNER, runner].includes(this.#job.runner)) {
       const end = await onThrown(
         new CallError("KHONSU_IN_DOUBT", "The process has ended while this job ran"),
       );
-      if (end.kind === "taken") this.#steps.stuck.add(this.#job.function);
+      if (end.kind === "taken") this.#steps.stuck.add(this.#job.function, +this.#job.dueAt - leaseMs);
       return end;
     }
-    const leaseMs = 2 * this.#steps.environment.limits.timeoutMs;
     const leased = await this.#advance((row) => ({ ...this.#postponed(row, leaseMs), runner }));
     return leased.kind === "taken" ? undefined : leased;
   }
@@ -319,7 +324,7 @@ export class JobRun {
     return end;
   }
 
-  /** The job may need a shard that is down or full. That counts no attempt, but lets the jobs behind it run. */
+  /** The job may need a shard that is down or full. That counts no attempt, but lets later jobs run. */
   #giveWay(changes: Partial<Job>): Promise<StepEnd> {
     return this.#commit((row, table) => rewrite(table, this.#postponed({ ...row, ...changes }, SECOND_MS)));
   }
@@ -385,12 +390,12 @@ export class JobRun {
 
   /** It doubles, and is random so that jobs that have failed together do not return together. */
   #backoffMs(attempt: number): number {
-    const limitMs = Math.min(BACKOFF_MAX_MS, SECOND_MS * 2 ** (attempt - 1));
-    return limitMs * (0.5 + this.#steps.environment.runtime.random() / 2);
+    return backoffMaxMs(attempt) * (0.5 + this.#steps.environment.runtime.random() / 2);
   }
 
   #report(result: RunEnd["result"], attempt: number, error?: unknown): void {
     const { function: name, id } = this.#job;
+    if (result === "ok") this.#steps.stuck.noteSuccess(name);
     if (result === "failed") this.#steps.environment.onEvent({ kind: "jobFailed", name, id, attempt, error });
     this.#control.onEnd?.({ name, id, attempt, result, error });
   }
@@ -399,6 +404,10 @@ export class JobRun {
 /** Leaves out the arguments, which may be long and never change. */
 function rewrite(table: JobTable, { args: _, slot, ...others }: Job): unknown {
   return table.update(slot, others);
+}
+
+function backoffMaxMs(attempt: number): number {
+  return Math.min(BACKOFF_MAX_MS, SECOND_MS * 2 ** (attempt - 1));
 }
 
 function attemptsOf({ attempts = ATTEMPTS_DEFAULT }: AppFunction): number {

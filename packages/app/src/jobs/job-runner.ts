@@ -298,7 +298,8 @@ export class JobRunner {
       const jobs = read.length > 0 ? read : this.#claims.nextOf(route, name, this.#roomOf(route, name));
       const [slots, definition] = [this.#slotsOf(name), this.steps.functionOf(name)];
       const isSingle = (job: DueJob) => runsSingly(definition, job);
-      const isClaimed = (job: DueJob) => !manual && job.runner === null && beginsWithBody(definition, job);
+      const isClaimed = (job: DueJob) =>
+        !manual && job.runner === null && beginsWithBody(definition, job) && !isSingle(job);
       const fresh = jobs.filter(({ id }) => !this.#running.has(`${id} ${route}`) && !manual?.skipped.has(id));
       const single = this.#single === undefined ? fresh.find(isSingle) : undefined;
       const ready = fresh.filter((job) => job === single || !isSingle(job));

@@ -1,75 +1,41 @@
 /**
- * What holds for the jobs of all routes: where deployments have moved them (AP-49), and which functions are
- * paused (AP-54). One row of the store has these settings. The marker of each job table has a copy, so that
- * calls and runners obey them in their own transactions, without reading another shard.
+ * How the app reads and spreads the settings of jobs. Core has their stored form, because a restore pauses
+ * jobs without this package.
  */
-import { type MaybePromise, rowType, type TransactionContext } from "@khonsu/core";
-import { Utf8 } from "@khonsu/core/apache-arrow";
-import { andThen } from "@khonsu/core/internal";
+import type { MaybePromise, TransactionContext } from "@khonsu/core";
+import {
+  ALL_FUNCTIONS,
+  andThen,
+  type JobSettings,
+  MARKER_SLOT,
+  type Pairs,
+  readState,
+  SCHEDULER,
+  type SchedulerState,
+  settingsOfText,
+  textOfSettings,
+} from "@khonsu/core/internal";
 import { SERIALIZABLE } from "../execution/call.ts";
 import {
   FORMAT,
   JobRow,
   type JobStore,
+  type JobTable,
   jobTable,
   jobTableOf,
-  MARKER_SLOT,
   NO_JOB,
   routesWithJobs,
 } from "./job-table.ts";
 
-export type Pairs<T> = readonly (readonly [name: string, value: T])[];
-
-export interface JobSettings {
-  /** The route of each mutation that has ever changed it. It binds every version of the app. */
-  readonly routes: Pairs<string>;
-  /** Likewise the number of partitions of each table, which is 0 for an ordinary one. */
-  readonly partitions: Pairs<number>;
-  /** The routes that may still have jobs of another, each with that other one. */
-  readonly formerRoutes: Pairs<string>;
-  /** The tables whose former partitions may still have jobs, each with their number. */
-  readonly formerPartitions: Pairs<number>;
-  /** Pairs of names of one function. During a rollout, the former version knows only one of them. */
-  readonly aliases: Pairs<string>;
-  /** The functions that an operator has paused, or `ALL_FUNCTIONS`. */
-  readonly paused: readonly string[];
-  /** The functions that are paused because they get stuck, each with the version of the app that does. */
-  readonly stuck: Pairs<string>;
-}
-
-export interface SchedulerState {
-  readonly settings: JobSettings;
-  /** Those of the last deployment, including the unchanged ones. */
-  readonly routes: Pairs<string>;
-  readonly partitions: Pairs<number>;
-  /** Whether a change of these may not have reached all markers. */
-  readonly isCopying: boolean;
-  /** The recent stuck runs of each function. `at` is the time of the last one. */
-  readonly stuckRuns: Pairs<{ readonly version: string; readonly count: number; readonly at: number }>;
-}
-
-export const ALL_FUNCTIONS = "*";
-export const NO_SETTINGS: JobSettings = {
-  routes: [],
-  partitions: [],
-  formerRoutes: [],
-  formerPartitions: [],
-  aliases: [],
-  paused: [],
-  stuck: [],
-};
-const NO_STATE: SchedulerState = {
-  settings: NO_SETTINGS,
-  routes: [],
-  partitions: [],
-  isCopying: false,
-  stuckRuns: [],
-};
-
-const SCHEDULER = "khonsu.scheduler.v1";
-const STATE_KEY = "state";
-const StateRow = rowType({ name: new Utf8(), value: new Utf8() }, { key: "name" });
-const MARKERS_PER_COMMIT = 256;
+export {
+  ALL_FUNCTIONS,
+  changeState,
+  type JobSettings,
+  NO_SETTINGS,
+  type Pairs,
+  readState,
+  type SchedulerState,
+} from "@khonsu/core/internal";
 
 export function lookUp<T>(pairs: Pairs<T>, name: string | undefined): T | undefined {
   return pairs.find(([each]) => each === name)?.[1];
@@ -96,43 +62,47 @@ export function pauseOf(settings: JobSettings, name: string, version: string | u
   return version !== undefined && lookUp(stuck, name) === version ? "stuck" : undefined;
 }
 
-export function readState(tx: TransactionContext): MaybePromise<SchedulerState> {
-  return andThen(tx.table(SCHEDULER, StateRow).get(STATE_KEY), (row) =>
-    row === undefined ? NO_STATE : (JSON.parse(row.value) as SchedulerState),
-  );
-}
+const MARKERS_PER_COMMIT = 256;
 
-/** Writes only if the state changes. The markers get new settings from `copySettings`. */
-export async function changeState(
-  tx: TransactionContext,
-  change: (state: SchedulerState) => MaybePromise<SchedulerState>,
-): Promise<SchedulerState> {
-  const before = await readState(tx);
-  const state = await change(before);
-  const value = JSON.stringify(state);
-  if (value === JSON.stringify(before)) return state;
-  if (before === NO_STATE) await tx.defineTable(SCHEDULER, StateRow);
-  tx.table(SCHEDULER, StateRow).upsert({ name: STATE_KEY, value });
-  return state;
-}
+export type SettingsChange = (settings: JobSettings) => JobSettings;
 
-/** A table that is created meanwhile gets the settings from `openJobTable`. */
+/**
+ * Copies the settings to all markers. A table that is created meanwhile gets them from `openJobTable`. Each
+ * marker keeps its own pauses, which an operator may have changed while the shard of the settings was down.
+ */
 export async function copySettings(store: JobStore, timeout?: number): Promise<void> {
-  const routes = await routesWithJobs(store, timeout);
+  const changeIn = async (tx: TransactionContext): Promise<SettingsChange> => {
+    const { settings } = await readState(tx);
+    return ({ paused }) => ({ ...settings, paused });
+  };
+  await changeMarkers(store, await routesWithJobs(store, timeout), changeIn, timeout);
+}
+
+/** Resolves with the new settings of the markers. */
+export async function changeMarkers(
+  store: JobStore,
+  routes: readonly string[],
+  changeIn: (tx: TransactionContext) => MaybePromise<SettingsChange>,
+  timeout?: number,
+): Promise<JobSettings[]> {
+  const changed: JobSettings[] = [];
   for (let i = 0; i < routes.length; i += MARKERS_PER_COMMIT) {
     const some = routes.slice(i, i + MARKERS_PER_COMMIT);
-    await store.transact((tx) => copySettingsTo(tx, some), { ...SERIALIZABLE, timeout });
+    const body = async (tx: TransactionContext): Promise<JobSettings[]> => {
+      const change = await changeIn(tx);
+      return Promise.all(some.map((route) => changeMarker(jobTable(tx, route), change)));
+    };
+    changed.push(...(await store.transact(body, { ...SERIALIZABLE, timeout })));
   }
+  return changed;
 }
 
-export async function copySettingsTo(tx: TransactionContext, routes: readonly string[]): Promise<void> {
-  const args = textOf((await readState(tx)).settings);
-  const copy = async (route: string): Promise<void> => {
-    const table = jobTable(tx, route);
-    const marker = await table.get(MARKER_SLOT, MARKER_COLUMNS);
-    if (marker !== undefined && marker.args !== args) await table.update(MARKER_SLOT, { args });
-  };
-  await Promise.all(routes.map(copy));
+async function changeMarker(table: JobTable, change: SettingsChange): Promise<JobSettings> {
+  const marker = await table.get(MARKER_SLOT, MARKER_COLUMNS);
+  const settings = change(settingsOfText(marker?.args ?? null));
+  const args = textOfSettings(settings);
+  if (marker !== undefined && marker.args !== args) await table.update(MARKER_SLOT, { args });
+  return settings;
 }
 
 const MARKER_COLUMNS = { columns: ["attempt", "args"] } as const;
@@ -147,7 +117,7 @@ export interface Marker {
 export function readMarker(tx: TransactionContext, route: string): MaybePromise<Marker | undefined> {
   return andThen(
     jobTable(tx, route).get(MARKER_SLOT, MARKER_COLUMNS),
-    (row) => row && { isCurrent: row.attempt >= FORMAT, settings: settingsOf(row.args) },
+    (row) => row && { isCurrent: row.attempt >= FORMAT, settings: settingsOfText(row.args) },
   );
 }
 
@@ -157,7 +127,12 @@ export function readMarker(tx: TransactionContext, route: string): MaybePromise<
  */
 export function openJobTable(tx: TransactionContext, route: string): MaybePromise<JobSettings> {
   const mark = ({ settings }: SchedulerState): JobSettings => {
-    jobTable(tx, route).upsert({ ...NO_JOB, slot: MARKER_SLOT, attempt: FORMAT, args: textOf(settings) });
+    jobTable(tx, route).upsert({
+      ...NO_JOB,
+      slot: MARKER_SLOT,
+      attempt: FORMAT,
+      args: textOfSettings(settings),
+    });
     return settings;
   };
   return andThen(readMarker(tx, route), (marker) => {
@@ -166,20 +141,4 @@ export function openJobTable(tx: TransactionContext, route: string): MaybePromis
     const defined = andThen(tx.defineTable(jobTableOf(route), JobRow), () => tx.ensure(SCHEDULER));
     return andThen(defined, () => andThen(readState(tx), mark));
   });
-}
-
-const NO_TEXT = JSON.stringify(NO_SETTINGS);
-
-function textOf(settings: JobSettings): string | null {
-  const text = JSON.stringify(settings);
-  return text === NO_TEXT ? null : text;
-}
-
-/** Each call that adds a job reads a marker, and all markers have the same text. */
-let last = { text: NO_TEXT, settings: NO_SETTINGS };
-
-function settingsOf(text: string | null): JobSettings {
-  if (text === null) return NO_SETTINGS;
-  if (text !== last.text) last = { text, settings: JSON.parse(text) };
-  return last.settings;
 }

@@ -82,23 +82,34 @@ export function routeOfJobTable(key: string): string | undefined {
 /**
  * The job tables of the routes with a prefix. A cluster lists only the declared tables, and sends no rows.
  */
-export async function listJobTables(tx: TransactionContext, prefix = ""): Promise<TableSummary[]> {
+export async function listJobTables(
+  tx: TransactionContext,
+  prefix = "",
+  isListed?: IsListed,
+): Promise<TableSummary[]> {
   const list = (start: string) =>
-    internalsOf(tx).listTables!({ prefix: start, bytesMin: Number.POSITIVE_INFINITY });
+    internalsOf(tx).listTables!({ prefix: start, bytesMin: Number.POSITIVE_INFINITY, isListed });
   const tables = [...(await list(prefix)), ...(await list(PARTITION_PREFIX + prefix))];
   return tables.filter(({ key }) => routeOfJobTable(key) !== undefined);
 }
+
+/** Selects the shards of a listing. Only a cluster calls it. */
+type IsListed = (shard: number) => boolean;
 
 export type JobStore = Pick<AppStore, "transact">;
 
 /** For the reads of job tables that decide no commit. They conflict with nothing. */
 export const READING = { isolation: "repeatable-read", readOnly: true } as const;
 
-export async function routesWithJobs(store: JobStore, timeout?: number): Promise<string[]> {
+export async function routesWithJobs(
+  store: JobStore,
+  timeout?: number,
+  isListed?: IsListed,
+): Promise<string[]> {
   const keys = await store.transact(
     async (tx) => {
       const found = internalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
-      return found ?? (await listJobTables(tx)).map(({ key }) => key);
+      return found ?? (await listJobTables(tx, "", isListed)).map(({ key }) => key);
     },
     { ...READING, timeout },
   );
@@ -152,11 +163,7 @@ export function keyOf(job: Job): string | undefined {
   return KEYED.exec(liveSlotOf(job).slice(job.function.length))?.[1];
 }
 
-/**
- * This row shows that the table is declared. A read of the table as a whole would conflict with every other
- * job. It belongs to no function, so it sorts before all jobs in the index.
- */
-export const MARKER_SLOT = "declared";
+/** No function sorts before this, whereas the rows that are no jobs do. */
 export const FIRST_FUNCTION = "A";
 
 /** The columns of a row that is no job. */

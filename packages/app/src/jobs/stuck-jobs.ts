@@ -1,9 +1,14 @@
 /**
  * AP-53: pauses a function whose jobs keep blocking the thread or ending the process. The count is in the
  * store, so that it outlasts the process and binds the next leader.
+ *
+ * A success ends the series. An end of the process is noticed only when the lease of its job runs out, by
+ * which time other jobs may have succeeded in a process that has ended too. So the time of a success is
+ * stored, and a run that began before it does not count. Storing each would cost a commit in another shard,
+ * so only a function's first success is stored, and the first after each stuck run.
  */
 import { isKhonsuError } from "@khonsu/core";
-import { SERIALIZABLE } from "../execution/call.ts";
+import { isOutage, SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
 import { changeState, copySettings, lookUp, type SchedulerState, without } from "./job-settings.ts";
 import type { JobStore } from "./job-table.ts";
@@ -22,6 +27,10 @@ export class StuckJobs {
   readonly #counts = new Map<string, number>();
   /** By function, until when its jobs wait, by the runtime's clock. */
   readonly #heldUntil = new Map<string, number>();
+  /** By function, when its last job has succeeded here, in milliseconds since 1970. */
+  readonly #succeededAt = new Map<string, number>();
+  /** The functions with a stored success, and no stuck run since. */
+  readonly #healthy = new Set<string>();
 
   constructor(store: JobStore, environment: Environment, version: string) {
     this.#store = store;
@@ -45,18 +54,40 @@ export class StuckJobs {
     return until !== undefined && this.#environment.runtime.now() < until;
   }
 
-  /** It may be called within the stuck code. */
-  add(name: string): void {
-    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
-    this.#heldUntil.set(name, Number.POSITIVE_INFINITY);
-    this.#environment.nextTurn(() => void this.#count(name));
+  noteSuccess(name: string): void {
+    const { limits, onEvent, wallClock } = this.#environment;
+    const at = wallClock();
+    this.#succeededAt.set(name, at);
+    if (this.#healthy.has(name)) return;
+    this.#healthy.add(name);
+    this.#store
+      .transact((tx) => changeState(tx, (state) => withSuccess(state, name, at)), {
+        ...SERIALIZABLE,
+        timeout: limits.timeoutMs,
+      })
+      .catch((error: unknown) => {
+        if (!isOutage(error) && !isKhonsuError(error, "KHONSU_TIMEOUT"))
+          onEvent({ kind: "storeFailed", error });
+      });
   }
 
-  async #count(name: string): Promise<void> {
+  /**
+   * It may be called within the stuck code.
+   *
+   * @param begunAt given for a run that has ended an earlier process: at or before its beginning
+   */
+  add(name: string, begunAt?: number): void {
+    this.#healthy.delete(name);
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + 1);
+    this.#heldUntil.set(name, Number.POSITIVE_INFINITY);
+    this.#environment.nextTurn(() => void this.#count(name, begunAt));
+  }
+
+  async #count(name: string, begunAt: number | undefined): Promise<void> {
     const { limits, onEvent, runtime } = this.#environment;
     try {
       const { settings } = await this.#store.transact(
-        (tx) => changeState(tx, (state) => this.#counted(state, name)),
+        (tx) => changeState(tx, (state) => this.#counted(state, name, begunAt)),
         {
           ...SERIALIZABLE,
           timeout: limits.timeoutMs,
@@ -70,7 +101,12 @@ export class StuckJobs {
     }
   }
 
-  #counted(state: SchedulerState, name: string): SchedulerState {
+  #counted(stored: SchedulerState, name: string, begunAt: number | undefined): SchedulerState {
+    const state = withSuccess(stored, name, this.#succeededAt.get(name));
+    const succeededAt = Math.max(
+      ...[stored, state].map(({ successes = [] }) => lookUp(successes, name) ?? 0),
+    );
+    if (begunAt !== undefined && begunAt < succeededAt) return state;
     const [version, at, last] = [this.#version, this.#environment.wallClock(), lookUp(state.stuckRuns, name)];
     const count = last?.version === version && at - last.at < FORGOTTEN_MS ? last.count + 1 : 1;
     const stuckRuns = [...without(state.stuckRuns, name), [name, { version, count, at }] as const];
@@ -78,4 +114,16 @@ export class StuckJobs {
     const stuck = [...without(state.settings.stuck, name), [name, version] as const];
     return { ...state, stuckRuns, settings: { ...state.settings, stuck } };
   }
+}
+
+/** Forgets the stuck runs of the function, unless the last one was after this success. */
+function withSuccess(state: SchedulerState, name: string, at: number | undefined): SchedulerState {
+  const { stuckRuns, successes = [] } = state;
+  if (at === undefined || at === lookUp(successes, name)) return state;
+  const isEnded = at >= (lookUp(stuckRuns, name)?.at ?? 0);
+  return {
+    ...state,
+    stuckRuns: isEnded ? without(stuckRuns, name) : stuckRuns,
+    successes: [...without(successes, name), [name, at]],
+  };
 }

@@ -4,6 +4,7 @@
  */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { isKeyOfJobs } from "@khonsu/core/internal";
 import {
   declaredSchema,
   decodeDefinition,
@@ -162,15 +163,19 @@ export interface BackupSurvey {
   readonly manifest: BackupManifest;
   /** The keys of each table that has a marker or a partition. */
   readonly partitioned: ReadonlyMap<string, readonly StoredHead[]>;
+  /** Whether it has jobs, or the settings of an app that can add some. */
+  readonly hasJobs: boolean;
 }
 
 /** Like `verifyBackup`. @internal */
 export async function surveyBackup(source: AsyncIterable<Uint8Array>): Promise<BackupSurvey> {
   const reading = readStored(source);
   const partitioned = new Map<string, StoredHead[]>();
+  let hasJobs = false;
   for (;;) {
     const { done, value } = await reading.next();
-    if (done === true) return { manifest: value, partitioned };
+    if (done === true) return { manifest: value, partitioned, hasJobs };
+    hasJobs ||= value.entries.some(({ key, definition }) => definition !== undefined && isKeyOfJobs(key));
     for (const entry of value.format < PARTITIONS_FORMAT ? [] : value.entries) {
       const { key, definition: text, isContinuation } = entry;
       const name = tableOfKey(key);

@@ -7,7 +7,7 @@
  */
 
 import type { TransactionContext } from "@khonsu/core";
-import { isJobTable } from "@khonsu/core/internal";
+import { isJobTable, isKeyOfJobs } from "@khonsu/core/internal";
 import {
   type LoadOptions,
   loadRows,
@@ -30,6 +30,7 @@ import {
   wholeValue,
 } from "./backup-values.ts";
 import { jobTablesLast } from "./job-tables-last.ts";
+import { pauseNewJobs, withPausedJobs } from "./pause-jobs.ts";
 import { surveyBackup } from "./read-backup.ts";
 import { type PlanOptions, planRestore, type RestorePlan, setAside } from "./reconcile/restore-plan.ts";
 import {
@@ -56,6 +57,11 @@ export interface RestoreOptions {
    * new table, whose name ends in `_rescued`. Default: false, which refuses such a backup.
    */
   readonly setAside?: boolean | undefined;
+  /**
+   * Whether the jobs of an app may run. Default: false, which pauses them until `khonsu jobs resume`, since
+   * they may already have run, and may call other services.
+   */
+  readonly runJobs?: boolean | undefined;
   /** The number of keys in one transaction. At least 1. Default 200. */
   readonly keysPerTransaction?: number | undefined;
   /** The number of concurrent transactions. At least 1. Default 4. */
@@ -66,6 +72,7 @@ export interface RestoreOptions {
 /**
  * Restores a backup. No other client may write meanwhile.
  *
+ * @returns the manifest, which has `areJobsPaused` if the restore has paused the jobs of an app
  * @param open starts reading the backup from the beginning; called at least twice
  * @throws ClusterError `KHONSU_BACKUP_CORRUPT`, `KHONSU_RESTORE_NOT_EMPTY`: nothing was written
  * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`: nothing was written, since partitions do not fit each other
@@ -77,8 +84,8 @@ export async function restore(
   session: ClusterSession,
   open: () => AsyncIterable<Uint8Array>,
   options: RestoreOptions = {},
-): Promise<BackupManifest> {
-  const { manifest, partitioned } = await surveyBackup(open());
+): Promise<BackupManifest & { readonly areJobsPaused?: true }> {
+  const { hasJobs, manifest, partitioned } = await surveyBackup(open());
   if (options.resume !== true) await assertEmpty(session);
   const planning: PlanOptions = {
     store: {
@@ -93,6 +100,7 @@ export async function restore(
   const plan = await planRestore(partitioned, planning);
   await setAside(plan, planning);
   const { keysPerTransaction = 200, transactionsMax = 4, onProgress } = options;
+  const runsJobs = options.runJobs === true;
   let [keys, bytes] = [0, 0];
   const writing = new Set<Promise<unknown>>();
   const failures: unknown[] = [];
@@ -102,6 +110,7 @@ export async function restore(
     store: planning.store,
     keysMax: keysPerTransaction,
     plan,
+    runsJobs,
     howToWrite,
     async commit({ rows, write, isAwaited }) {
       const transact = async (): Promise<void> => {
@@ -124,7 +133,7 @@ export async function restore(
   const incomplete = await completePartitions(session, plan, options.fillMissing === true);
   if (incomplete.length > 0) throw incompleteTables(incomplete, "resume this one with fillMissing");
   await verifyRestore(session, declared);
-  return manifest;
+  return hasJobs && !runsJobs ? { ...manifest, areJobsPaused: true } : manifest;
 }
 
 async function assertEmpty(session: ClusterSession): Promise<void> {
@@ -150,6 +159,8 @@ export interface RestoreTarget {
   readonly keysMax: number;
   /** For the partitioned tables of the backup. */
   readonly plan: RestorePlan;
+  /** Unless this is set, the transactions that write jobs also pause them (AP-54). */
+  readonly runsJobs: boolean;
   howToWrite(definition: TableDefinition | undefined): LoadOptions;
   /** Whether an earlier run has committed the next part, which then needs no upload. */
   isNextPartDone?(): boolean;
@@ -180,7 +191,17 @@ export async function restoreValues(
     isRestore: true,
   });
   const { plan } = target;
-  for await (const part of groupForRestore(markersFirst(restorable(values), plan), target.keysMax)) {
+  const commit: RestoreTarget["commit"] = (part) =>
+    target.commit({
+      ...part,
+      async write(tx) {
+        await part.write(tx);
+        const hasJobs = [...part.rows.keys()].some((key) => declared.has(key) && isKeyOfJobs(key));
+        if (hasJobs && !target.runsJobs) await pauseNewJobs(tx);
+      },
+    });
+  const restored = restorable(target.runsJobs ? values : withPausedJobs(values));
+  for await (const part of groupForRestore(markersFirst(restored, plan), target.keysMax)) {
     const isDone = target.isNextPartDone?.() === true;
     for (const { key, definition } of [part].flat()) if (definition !== undefined) declared.add(key);
     if (Array.isArray(part)) {
@@ -193,7 +214,7 @@ export async function restoreValues(
             ? restoreMarks(tx, batch)
             : loadRows(tx, key, batch, optionsFor(definition)));
       };
-      await target.commit({ rows, write, isAwaited: false });
+      await commit({ rows, write, isAwaited: false });
       continue;
     }
     const { key, definition } = part;
@@ -205,7 +226,7 @@ export async function restoreValues(
       if (!isKept) await stageKept(target.store, table, partitions);
       const write = async (tx: TransactionContext) =>
         isKept ? undefined : restoreMarker(tx, table, partitions, options);
-      await target.commit({ rows: new Map([[key, 0]]), write, isAwaited: true });
+      await commit({ rows: new Map([[key, 0]]), write, isAwaited: true });
       continue;
     }
     const convert = conversionOf(plan, key);
@@ -214,7 +235,7 @@ export async function restoreValues(
       if (!isDone) await partitions.add(await convert(rows));
       const ofPartitions = optionsFor(plan.tables.get(tableOfKey(key))!.definition);
       const write = (tx: TransactionContext) => partitions.writeIn(tx, ofPartitions);
-      await target.commit({ rows: new Map([[key, rows.numRows]]), write, isAwaited: true });
+      await commit({ rows: new Map([[key, rows.numRows]]), write, isAwaited: true });
       continue;
     }
     const { batches } = part;
@@ -227,9 +248,7 @@ export async function restoreValues(
       await keepMarks(tx, key, definition);
       await (key === SEQUENCES ? restoreMarks(tx, staged!.batch!) : staged!.writeIn(tx, options));
     };
-    await target
-      .commit({ rows: new Map([[key, count]]), write, isAwaited: true })
-      .finally(() => staged?.drop());
+    await commit({ rows: new Map([[key, count]]), write, isAwaited: true }).finally(() => staged?.drop());
   }
   return declared;
 }

@@ -30,6 +30,8 @@ export interface ListOptions {
   readonly key?: string | undefined;
   /** Smaller values are listed only if they are declared. Default: 0. */
   readonly bytesMin?: number | undefined;
+  /** A cluster calls it for each shard of the selection, and does not contact those that it rejects. */
+  readonly isListed?: ((shard: number) => boolean) | undefined;
 }
 
 /** @internal */

@@ -25,7 +25,7 @@ export function listWithPartitions(
   return andThen(list(options), (tables) => {
     if (!tables.some(({ key, definition }) => layoutOf(key, definition) !== undefined)) return tables;
     const names = options.key === undefined ? (options.prefix ?? "") : `${options.key}\u0000`;
-    return andThen(list({ prefix: PARTITION_PREFIX + names }), (stored) => {
+    return andThen(list({ prefix: PARTITION_PREFIX + names, isListed: options.isListed }), (stored) => {
       const byKey = new Map(stored.map((each) => [each.key, each]));
       return tables.map((table) => withPartitions(table, byKey));
     });

@@ -10,7 +10,7 @@ const ATTEMPTS_MAX = 4;
 
 /**
  * Runs `copy` on the store, with the consistency of the flags in all of its transactions. The bodies of these
- * must be able to start again. Sets the exit status if a running cluster has lost keys.
+ * must be able to start again. Sets the exit status if the copy lacks keys.
  */
 export async function copyWith<R>(
   store: StoreClient,
@@ -48,14 +48,14 @@ export async function copyWith<R>(
     oldestMs === undefined ? [] : [`${missingText(oldestMs, began)}, and none is partially included`];
   const lines = reports.length === 0 ? whole : rescueLines(reports, began);
   for (const line of lines) process.stderr.write(`${printable(line)}\n`);
-  // A running cluster should have all keys, unlike one node's folder. The copy is kept: none may be better.
+  // The copy is kept, since there may be no better one.
   const lacksKeys = reports.some(({ migrated }) => migrated.some(({ shard }) => shard === undefined));
-  if (lacksKeys && store.isPartial !== true) process.exitCode = 1;
+  if (lacksKeys || store.lacksData === true) process.exitCode = 1;
   return result;
 }
 
 /** BK-6: names the partitions that a copy lacks. The exit status is set as for other missing keys. */
-export function reportIncomplete({ isPartial }: StoreClient, incomplete: readonly string[]): void {
+export function reportIncomplete(incomplete: readonly string[]): void {
   for (const text of incomplete) process.stderr.write(`${printable(`MISSING: ${text}`)}\n`);
-  if (incomplete.length > 0 && isPartial !== true) process.exitCode = 1;
+  if (incomplete.length > 0) process.exitCode = 1;
 }

@@ -43,7 +43,9 @@ export async function openNodeFolder(folder: string): Promise<StoreClient> {
     });
     for (const line of notesOn(stopped, damaged, cut)) process.stderr.write(`khonsu: ${printable(line)}\n`);
     if (stopped.shards.length === 0) throw absent(`The node in ${folder} has no data of any shard`);
-    return storeOver(stopped, close);
+    const lacksData =
+      stopped.missingShards?.length !== 0 || stopped.shards.some((shard) => damaged.has(shard));
+    return { ...storeOver(stopped, close), lacksData };
   } catch (error) {
     await close();
     throw codeOf(error) === "KHONSU_STORAGE_LOCKED" ? running(folder) : error;

@@ -31,6 +31,7 @@ function report(key: string, { message, cause }: Error): void {
   // Other causes are internal errors of the Arrow reader.
   const reason = cause instanceof RangeError ? cause.message : message;
   process.stderr.write(`khonsu: ${printable(`skipped ${JSON.stringify(key)}: ${reason}`)}\n`);
+  process.exitCode = 1;
 }
 
 function invalid(message: string): CommandError {

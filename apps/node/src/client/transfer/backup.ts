@@ -1,6 +1,6 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
-import { pauseJobs, pauseRestoredJobs, routeOfJobTable } from "@khonsu/app/internal";
+import { pauseJobs } from "@khonsu/app/internal";
 import { backupFrames } from "@khonsu/cluster";
 import {
   completePartitions,
@@ -24,7 +24,7 @@ import { isPartitionKey, partitionNameOf, tableOfKey } from "@khonsu/core/tables
 import { writeFile } from "@khonsu/files";
 import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
-import { restoredJobsNotice } from "../manage-jobs.ts";
+import { requireAllShards, restoredJobsNotice } from "../manage-jobs.ts";
 import type { StoreClient } from "../store-client.ts";
 import { checkBackup, readBackup } from "./backup-file.ts";
 import { Import, type Imported } from "./import-parts.ts";
@@ -91,7 +91,7 @@ interface RestoreOptions {
   readonly restart?: true;
   readonly fillMissing?: true;
   readonly setAside?: true;
-  readonly pauseJobs?: true;
+  readonly runJobs?: true;
   /** Receives a sentence for each table that is not restored as it is in the backup, and one about jobs. */
   readonly onNotice?: (text: string) => void;
 }
@@ -106,7 +106,7 @@ export async function restore(
   options: RestoreOptions,
   progress: Progress,
 ): Promise<Imported> {
-  const { manifest, partitioned } = await checkBackup(path);
+  const { hasJobs, manifest, partitioned } = await checkBackup(path);
   const { digest, bytes, snapshot } = manifest;
   const planning: PlanOptions = {
     store,
@@ -138,10 +138,15 @@ export async function restore(
       sums.set(tableOfKey(key), (sums.get(tableOfKey(key)) ?? 0) + rowsOf(key, count));
     return sums;
   };
+  const pause = async (): Promise<void> => {
+    if (hasJobs && options.runJobs !== true) requireAllShards(await pauseJobs(store), "paused");
+  };
   let declared: ReadonlySet<string>;
   let incomplete: readonly PartitionedTable[];
   try {
     await run.begin();
+    // A job of the target would change restored rows, and do so again once its own row is restored.
+    if (options.exists === "replace") await pause();
     await setAside(plan, planning);
     const values = jobTablesLast((isFirstPass) =>
       readBackup(path, manifest, isFirstPass ? onEntry : () => {}),
@@ -150,19 +155,16 @@ export async function restore(
       store,
       keysMax: PART_KEYS,
       plan,
+      runsJobs: options.runJobs === true,
       howToWrite: (definition) =>
         options.exists === "replace"
           ? { mode: "replace", definition }
           : { mode: definition === undefined ? "write" : "replace", definition, ifAbsent: true },
       isNextPartDone: () => run.isNextPartDone,
-      commit: ({ rows, write }) =>
-        run.addWhole(byTable(rows), async (tx) => {
-          await write(tx);
-          const routes = [...rows.keys()].flatMap((key) => routeOfJobTable(key) ?? []);
-          if (options.pauseJobs && routes.length > 0) await pauseRestoredJobs(tx, routes);
-        }),
+      commit: ({ rows, write }) => run.addWhole(byTable(rows), write),
     });
-    if (options.pauseJobs) await pauseJobs(store);
+    // The target may have further job tables.
+    await pause();
     incomplete = await completePartitions(store, plan, options.fillMissing === true, options.onNotice);
     await run.end();
   } catch (error) {
@@ -170,7 +172,7 @@ export async function restore(
   } finally {
     phase.end();
   }
-  const notice = await restoredJobsNotice(store, declared);
+  const notice = hasJobs ? await restoredJobsNotice(store, declared) : undefined;
   if (notice !== undefined) options.onNotice?.(notice);
   if (incomplete.length > 0)
     throw incompleteTables(incomplete, "this one with --exists replace --fill-missing");

@@ -122,7 +122,7 @@ class InstalledWorld implements World {
   async restore(): Promise<void> {
     this.#restores++;
     await this.start("SIGKILL", false);
-    await this.#khonsu("restore", join(this.#folder, "all.khonsu"));
+    await this.#khonsu("restore", join(this.#folder, "all.khonsu"), "--run-jobs");
     await this.start("SIGTERM");
   }
 

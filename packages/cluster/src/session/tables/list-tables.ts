@@ -32,12 +32,12 @@ export async function listTables(
   options: ListOptions,
   read: (key: string) => MaybePromise<StoredValue | undefined>,
 ): Promise<TableSummary[]> {
-  const { bytesMin = 0 } = options;
+  const { bytesMin = 0, isListed } = options;
   const { range } = scanPlan(selectionOf(options));
   // The list shows the writes that were issued before it.
   if (!state.operations.isIdle) await state.operations.earlier();
   const own = new Set(ownKeys(state, range, false));
-  const tables = (await committedTables(state, range, bytesMin)).filter(({ key }) => !own.has(key));
+  const tables = (await committedTables(state, range, bytesMin, isListed)).filter(({ key }) => !own.has(key));
   for (const key of own) {
     const value = await read(key);
     if (value === undefined) continue;
@@ -53,10 +53,13 @@ export async function committedTables(
   state: ClusterState,
   range: KeyRange,
   bytesMin: number,
+  isListed: ListOptions["isListed"] = () => true,
 ): Promise<TableSummary[]> {
   const { placement } = state.host.shards;
   const tables: TableSummary[] = [];
-  const pending = partsOf(placement, range).map((part) => ({ part, range }));
+  const pending = partsOf(placement, range)
+    .filter(({ shard }) => isListed(shard))
+    .map((part) => ({ part, range }));
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     const { part, range } = next;
     try {
