@@ -68,6 +68,7 @@ export {
 export { decimalOfUnits } from "./row-codec/column-types.ts";
 export {
   columnsOfKey,
+  inferredKey,
   isInferredKey,
   isSameKeyName,
   keyNameAfter,
@@ -123,6 +124,7 @@ export { conformWhole, isOwnStep } from "./table/conform.ts";
 export {
   constraintViolated,
   decodeDefinition,
+  definitionOfKey,
   encodeDefinition,
   type IndexDefinition,
   isGuarded,
@@ -178,6 +180,7 @@ export { combiningForTable, isCopiedForTable, tableBy } from "./values/stored-va
 export { differenceSince, type TableVersion } from "./values/table-difference.ts";
 export {
   applyTableChange,
+  canBePrimaryKey,
   checkKeyColumn,
   conformRows,
   declaredTable,

@@ -135,13 +135,10 @@ test("TB-13: a table that gets another key includes the rows that changed during
   const ByN = rowType({ id: new Int32(), n: new Int32() }, { key: "n" });
   const ids = Int32Array.from({ length: 20_001 }, (_, i) => i);
   await db.transact((tx) => tx.write("t", tableFromArrays({ id: ids, n: ids.slice() })));
-  await db.transact((tx) => tx.table("t", Pair).update(0, { n: 0 }));
+  await db.transact((tx) => tx.upsert("t", Pair.toBatch([{ id: 0, n: 0 }])));
   const defining = db.transact((tx) => tx.defineTable("t", ByN));
-  await db.transact((tx) => {
-    tx.table("t", Pair).update(5, { n: -1 });
-    tx.table("t", Pair).delete(3);
-  });
+  await db.transact((tx) => tx.upsert("t", Pair.toBatch([{ id: 5, n: -1 }])));
   await defining;
-  const found = await db.transact((tx) => [-1, 3, 5, 6].map((n) => tx.table("t", ByN).get(n)?.id));
-  expect(found).toEqual([5, undefined, undefined, 6]);
+  const found = await db.transact((tx) => [-1, 5, 6].map((n) => tx.table("t", ByN).get(n)?.id));
+  expect(found).toEqual([5, undefined, 6]);
 });

@@ -52,7 +52,7 @@ test.each([
   ["a duplicate", (db: Khonsu) => db.transact(pay), "KHONSU_CONSTRAINT_VIOLATED"],
   ["an error of the body", (db: Khonsu) => db.transact(throwIfPaid), "PAID"],
   ["an error of an async body", (db: Khonsu) => db.transact(async (tx) => throwIfPaid(tx)), "PAID"],
-  ["a manual commit", payManually, "KHONSU_KEY_COLUMN_DUPLICATE"],
+  ["a manual commit", payManually, "KHONSU_CONSTRAINT_VIOLATED"],
   [
     "a version mismatch",
     (db: Khonsu) => db.transact((tx) => tx.write("payments", rows(1), { ifAbsent: true })),

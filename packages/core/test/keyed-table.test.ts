@@ -229,16 +229,14 @@ test("row changes and whole-table writes apply in order within one transaction",
   expect(await db.transact((tx) => tx.has("nowhere"))).toBe(false);
 });
 
-test("a change by a different key column writes the whole table", async () => {
+test("a row type with another key can read the table, but not change it", async () => {
   await using db = await airport(1, 2);
   await db.transact((tx) => tx.table("flights", Flight).update(1, { gate: "B7" }));
   const Gate = rowType({ id: new Int32(), delay: new Int16(), gate: new Utf8() }, { key: "gate" });
-  const [byId, byGate] = [db.begin(), db.begin()];
-  byId.table("flights", Flight).update(1, { delay: 5 });
-  expect(code(() => byGate.table("flights", Gate).upsert({ id: 1, delay: 9, gate: "B7" }))).toBeUndefined();
-  await byId.commit();
-  await expect(byGate.commit()).rejects.toMatchObject({ code: "KHONSU_WRITE_CONFLICT" });
-  expect((await all(db)).map(({ delay }) => delay)).toEqual([5, 0]);
+  using tx = db.begin();
+  expect(tx.table("flights", Gate).get("B7")?.id).toBe(1);
+  const upsert = () => tx.table("flights", Gate).upsert({ id: 1, delay: 9, gate: "B7" });
+  expect(code(upsert)).toBe("KHONSU_SCHEMA_MISMATCH");
 });
 
 test("a watch reports which rows a commit has changed", async () => {
@@ -422,17 +420,6 @@ test("has and describeTable do not conflict with updates of rows", async () => {
   expect(await all(db)).toEqual([flight(1, 5), flight(2, 5)]);
 });
 
-test("an upsert by the working key still refuses rows that repeat the default key column", async () => {
-  const Login = rowType({ code: new Int32(), id: new Int32() }, { key: "code" });
-  await using db = await Khonsu.open();
-  await db.transact((tx) => tx.table("logins", Login).upsert({ code: 1, id: 7 }));
-  const upsert = (...codes: number[]) =>
-    db.transact((tx) => tx.upsert("logins", Login.toBatch(codes.map((code) => ({ code, id: 7 })))));
-  await expect(upsert(2, 3)).rejects.toMatchObject({ code: "KHONSU_KEY_COLUMN_DUPLICATE" });
-  await upsert(2);
-  expect(await db.transact((tx) => tx.table("logins", Login).count())).toBe(2);
-});
-
 test("IS-5: a transaction whose resolved deletion finds no row is still ordered at its commit", async () => {
   const db = await Khonsu.open({ onConflict: "replace" });
   for (const name of ["flights", "other"])
@@ -441,7 +428,7 @@ test("IS-5: a transaction whose resolved deletion finds no row is still ordered 
   first.table("flights", Flight).get(1);
   first.table("other", Flight).update(1, { delay: 5 });
   dropper.read("flights");
-  dropper.delete("flights");
+  dropper.write("flights", Flight.toBatch([]));
   deleter.table("other", Flight).get(1);
   deleter.table("flights", Flight).delete(1);
   await dropper.commit();

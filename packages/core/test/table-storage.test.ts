@@ -2,7 +2,8 @@
 import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
-import { BEFORE_ANY, Khonsu, RowCodec } from "../src/index.ts";
+import { BEFORE_ANY, Khonsu, RowCodec, rowType } from "../src/index.ts";
+import { inferredKey } from "../src/tables.ts";
 import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/values.ts";
 
 interface Item {
@@ -111,8 +112,41 @@ test("another key column changes the row ids, so the storage gets the whole tabl
   await upsert(db, { id: 2, name: "b" });
   await db.transact((tx) => tx.upsert("t", rows(3), { keyColumn: "name" }));
   expect(storage.mutations[2]).toMatchObject({ kind: "rows", changes: undefined });
-  expect((storage.mutations[2] as RowsMutation).table.keyColumn).toBe("name");
+  expect((storage.mutations[2] as RowsMutation).table.keyColumn).toBe(inferredKey("name"));
   expect(tableOf({ ...recordsOf(storage), rows: [] }, "t").numRows).toBe(3);
+});
+
+test.each([
+  ["a working key", "name", "b", true],
+  ["a working key with a null", "name", null, false],
+  ["an inferred key", inferredKey("name"), "b", false],
+])("TB-34: a table that was stored with %s opens whole", async (_, keyColumn, name, isDeclared) => {
+  const stored = [
+    { id: 1, name: "a" },
+    { id: 2, name },
+  ];
+  const segments = [{ first: 0, rows: items.toBatch(stored) }];
+  const table = tableOf({ keyColumn, chunkPlaces: 4096, places: 2, segments, chunks: [], rows: [] }, "t");
+  const load = (visit: (entry: StoredEntry) => void) => {
+    visit({ key: "t", timestamp: 1 as CommitTimestamp, chunks: chunksOf(table), table });
+    return 1 as CommitTimestamp;
+  };
+  await using db = await Khonsu.open({ storage: { takesRows: true, write: () => {}, load } });
+  expect(await all(db)).toEqual(stored);
+  const key = isDeclared ? ["name"] : [];
+  expect(await db.transact((tx) => tx.describeTable("t"))).toMatchObject({ isDeclared, key });
+  await db.transact((tx) => tx.write("t", items.toBatch(stored)));
+  await db.transact((tx) => tx.upsert("t", items.toBatch([{ id: 1, name: "c" }])));
+  expect(await all(db)).toHaveLength(isDeclared ? 3 : 2);
+});
+
+test("a storage without definitions takes the rows of a row type that has only a key", async () => {
+  await using db = await Khonsu.open({ storage: new RecordStorage() });
+  const columns = { id: new Int32(), name: new Utf8() };
+  const insert = (name: string, key: readonly ("id" | "name")[]) =>
+    db.transact((tx) => tx.table(name, rowType(columns, { key })).insert({ id: 1, name: "a" }));
+  await insert("t", ["name"]);
+  await expect(insert("u", ["id", "name"])).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
 });
 
 function recordsOf(storage: RecordStorage): TableRecords {

@@ -641,10 +641,10 @@ const mutants: readonly Mutant[] = [
   {
     name: "rw-23-rows-outlive-the-definition",
     trial: inCore("test/serial-orders.slow.test.ts"),
-    description: "Rows of a row type with indexes create a dropped table again, without these.",
+    description: "A deletion through a row type does not declare a table that has lost its definition.",
     file: source("transaction/redefinition.ts"),
-    search: "!rowTypes.some(({ isDeclaring }) => isDeclaring)",
-    replace: "rowTypes.length >= 0",
+    search: "!== undefined || rowTypes.length === 0",
+    replace: "!== undefined || rowTypes.length >= 0",
   },
   {
     name: "is-15-rivals-pass-a-claim",

@@ -2,7 +2,6 @@
 import { type Khonsu, list, optional, rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, makeData, RecordBatch, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { inferredKey } from "../../core/src/row-codec/composite-key.ts";
 import { SharedKhonsu } from "../src/index.ts";
 import { commitNow } from "./data.ts";
 
@@ -29,20 +28,21 @@ test("rows that precede a change of the definition bring their whole ordered dic
 });
 
 test.each(["the same commit", "a commit that a reload skips"])(
-  "deleting an absent row in %s keeps an inferred key",
+  "deleting an absent row in %s declares the table in every member",
   async (when) => {
     await using db = await SharedKhonsu.open({ logBytes: 4096, maxLagBytes: 0 });
     await using other = await SharedKhonsu.join(db.handle);
     await db.transact((tx) => tx.write("t", ids(1, 2)));
     await db.transact((tx) => {
-      tx.upsert("t", ids(3), { keyColumn: inferredKey("id") });
+      tx.upsert("t", ids(3));
       if (when === "the same commit") tx.table("t", Id).delete(99);
     });
     await count(other);
     for (let i = 0; when !== "the same commit" && i < 600; i++)
       void commitNow(db, (tx) => (i === 300 ? tx.table("t", Id).delete(99) : tx.delete("absent")));
-    await other.transact((tx) => tx.append("t", ids(1)));
-    expect([await count(db), await count(other)]).toEqual([4, 4]);
+    const appended = other.transact((tx) => tx.append("t", ids(1)));
+    await expect(appended).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
+    expect([await count(db), await count(other)]).toEqual([3, 3]);
   },
 );
 
@@ -64,7 +64,7 @@ test("a row that is deleted and put again keeps no cell of a batch that has repl
   const Wider = rowType({ id: new Int32(), note: optional(new Utf8()) }, { key: "id" });
   await using db = await SharedKhonsu.open();
   await using other = await SharedKhonsu.join(db.handle);
-  await db.transact((tx) => tx.table("t", Id).upsert({ id: 1 }));
+  await db.transact((tx) => tx.table("t", Wider).upsert({ id: 1 }));
   const tx = db.begin({ isolation: "repeatable-read", onConflict: "replace" });
   tx.table("t", Id).delete(1);
   tx.table("t", Id).upsert({ id: 1 });

@@ -4,7 +4,6 @@ import { Table } from "@khonsu/core/internal";
 import { Int32, Utf8 } from "apache-arrow";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ROW_IDS_MAX } from "../../core/src/engine/rows/row-store.ts";
-import { inferredKey } from "../../core/src/row-codec/composite-key.ts";
 import { SharedKhonsu } from "../src/index.ts";
 import { commitNow } from "./data.ts";
 import { beforeFirstSwap } from "./interception.ts";
@@ -94,14 +93,6 @@ test("an entry is applied first if the bytes of both commits may not fit", async
 test("an entry is applied first if the row ids of both commits may not fit", async () => {
   table.rows.nextRowId = ROW_IDS_MAX - 1;
   expect(await commitAfter(put(0, "own"), [put(1, "won")])).toBe(1);
-});
-
-test("an entry is applied first if it gives the key another name", async () => {
-  const upsert = (id: number, keyColumn: string) => (tx: Transaction) =>
-    tx.upsert("inferred", Item.toBatch([{ id, name: "" }]), { keyColumn });
-  for (const id of [0, 1]) await one.transact(upsert(id, inferredKey("id")));
-  expect(await commitAfter(put(9, "own"), [upsert(2, inferredKey("id"))])).toBe(0);
-  expect(await commitAfter(put(9, "own"), [upsert(3, "id")])).toBe(1);
 });
 
 test("a protection conflicts with the rows of a table that was created meanwhile", async () => {

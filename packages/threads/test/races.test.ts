@@ -62,7 +62,7 @@ describe.each<[string, (tx: Transaction) => void]>([
 
   test.each<[string, (tx: Transaction) => void]>([
     ["deletion of the table", (tx) => tx.delete("accounts")],
-    ["write of the whole table", (tx) => tx.write("accounts", filled(1))],
+    ["write of the whole table", (tx) => tx.write("accounts", Account.toBatch([]))],
   ])("conflicts with a %s", async (_, winner) => {
     await expect(commitLosing(depositTo(0), winner)).rejects.toMatchObject({ retryable: true });
   });
@@ -92,13 +92,15 @@ describe.each<[string, (tx: Transaction) => void]>([
 
 test("a commit that lags many others conflicts with a change of rows by another key column", async () => {
   const ByBalance = rowType({ id: new Int32(), balance: new Float64() }, { key: "balance" });
-  await other.transact((tx) => tx.table("pairs", Account).upsert({ id: 0, balance: 100 }));
+  const upsert = (tx: Transaction, id: number, balance: number, keyColumn: string) =>
+    tx.upsert("pairs", Account.toBatch([{ id, balance }]), { keyColumn });
+  for (const _ of [1, 2]) await other.transact((tx) => upsert(tx, 0, 100, "id"));
   const byId = other.begin({ isolation: "repeatable-read", onConflict: "replace" });
-  byId.table("pairs", Account).upsert({ id: 0, balance: 101 });
-  await other.transact((tx) => tx.table("pairs", ByBalance).upsert({ id: 1, balance: 200 }));
+  upsert(byId, 0, 101, "id");
+  await other.transact((tx) => upsert(tx, 1, 200, "balance"));
   const tx = one.begin();
   expect(tx.table("pairs", ByBalance).get(100)).toEqual({ id: 0, balance: 100 });
-  tx.table("pairs", ByBalance).upsert({ id: 7, balance: 100 });
+  upsert(tx, 7, 100, "balance");
   for (let i = 0; i < 200; i++) void commitNow(other, (winner) => deposit(winner, 1, 1));
   await byId.commit();
   await expect(tx.commit()).rejects.toMatchObject({ retryable: true });

@@ -87,8 +87,10 @@ describe("by JSON", () => {
   ])("%s of %j ends at its deadline, although no shard responds: %s", async (method, message, code) => {
     const never = () => new Promise<never>(() => {});
     const { placement } = cluster.members[0]!.node.router;
+    const ask = (_: number, { kind }: { kind: string }) =>
+      kind === "featureVersion" ? Promise.resolve({ kind, version: 1 } as const) : never();
     const around = () => ({
-      shards: { placement, ask: never },
+      shards: { placement, ask },
       coordinator: { commit: never, recover: never },
     });
     const silent = closing(await MemoryCluster.open({ shards: 3, around }));

@@ -50,5 +50,5 @@ test("the root and all packages have one version, which the changelog begins wit
   const packages = readPackages();
   expect(new Set(packages.map(({ manifest }) => manifest.version))).toEqual(new Set([root.version]));
   const changelog = readFileSync(join(ROOT, "CHANGELOG.md"), "utf8");
-  expect(/^## (?!Unreleased)(.*)/m.exec(changelog)?.[1]).toBe(root.version);
+  expect(/^## (\S+)/m.exec(changelog)?.[1]).toBe(root.version);
 });

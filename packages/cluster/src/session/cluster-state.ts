@@ -43,6 +43,7 @@ import { probeVersion, reportedFeatures, type VersionRequest, versionOfOwner } f
 import type { SeenRow } from "./row-reads.ts";
 import { RowRequests } from "./row-requests.ts";
 import type { GuardLog } from "./rules/guard-log.ts";
+import type { Transact } from "./rules/ruled-upload.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
@@ -94,6 +95,8 @@ export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
   /** Called when the transaction has been rolled back. */
   rolledBack(state: ClusterState): void;
   readonly known: KnownTables;
+  /** Runs another transaction of the same session. */
+  readonly transact: Transact;
   newRules(state: ClusterState): TransactionRules;
   randomId(): number;
 }

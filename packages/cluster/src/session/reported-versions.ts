@@ -43,6 +43,8 @@ interface Known {
   until: number;
   /** The highest version that the shard has reported. It never decreases. */
   reported: number;
+  /** Whether the shard has responded to a request that also asks it to raise its version. */
+  wasRaised: boolean;
 }
 
 const knownOf = memoize((_: ShardAccess) => new Map<number, Known>());
@@ -100,6 +102,11 @@ export function versionOfShard(client: ShardClient, shard: number, request: Vers
   return untilResponse(client.shards, shard, (isRepeated) =>
     cachedVersion(client, shard, isRepeated ? { ...request, isExact: true } : request),
   );
+}
+
+/** Whether the client has let the shard raise its version as far as its nodes allowed at that time. */
+export function hasRaisedVersion(shards: ShardAccess, shard: number): boolean {
+  return knownOf(shards).get(shard)?.wasRaised === true;
 }
 
 /** Asks in the background, for later transactions, since the cluster may have been upgraded. */
@@ -177,12 +184,14 @@ async function cachedVersion(
     epoch,
     until: Number.POSITIVE_INFINITY,
     reported,
+    wasRaised: before?.wasRaised === true,
   };
   byShard.set(shard, fetched);
   try {
     const version = await fetched.version;
     const current = byShard.get(shard)!;
     current.reported = Math.max(current.reported, Math.min(version, LATEST_VERSION));
+    current.wasRaised = true;
     fetched.until = runtime.now() + EARLIER_MS;
     return version;
   } catch (error) {
@@ -199,7 +208,13 @@ async function callPassivelyOnce(shards: ShardAccess, shard: number): Promise<Se
     const reported = Math.min(response.version, LATEST_VERSION);
     // The same version keeps its entry, which limits how often the shard is asked to raise it.
     if (reported > reportedVersion(shards, shard))
-      knownOf(shards).set(shard, { version: Promise.resolve(reported), epoch: 0, until: 0, reported });
+      knownOf(shards).set(shard, {
+        version: Promise.resolve(reported),
+        epoch: 0,
+        until: 0,
+        reported,
+        wasRaised: false,
+      });
   }
   return response;
 }

@@ -108,6 +108,7 @@ export class SessionHost implements ClusterHost {
   observed = BEFORE_ANY;
   readonly seen = new SeenTimes();
   readonly known: KnownTables;
+  readonly transact: Transact;
   readonly #reserve: OwnCommit;
   readonly #name: string;
   readonly #hasMemoryFor: ClusterSessionOptions["hasMemoryFor"];
@@ -125,6 +126,7 @@ export class SessionHost implements ClusterHost {
     this.#name = this.randomId().toString(36);
     this.#hasMemoryFor = options.hasMemoryFor;
     this.known = knownTablesOf(shards);
+    this.transact = transact;
     this.#reserve = (body) => transact(body).catch((error) => Promise.reject(reservationFailure(error)));
   }
 

@@ -3,6 +3,7 @@
  * describes each feature.
  */
 import {
+  DECLARED_KEYS_VERSION,
   EARLIER_COMMITS_VERSION,
   LATEST_VERSION,
   LOCK_READS_VERSION,
@@ -35,6 +36,7 @@ export interface ShardFeatures {
   readonly watchedPartitions: boolean;
   readonly preparedKeys: boolean;
   readonly nestedRecords: boolean;
+  readonly declaredKeys: boolean;
 }
 
 /** Each read and each write asks, so the answers are shared. */
@@ -53,6 +55,7 @@ const BY_VERSION: readonly ShardFeatures[] = Array.from({ length: LATEST_VERSION
   watchedPartitions: version >= WATCHED_PARTITIONS_VERSION,
   preparedKeys: version >= PREPARED_KEYS_VERSION,
   nestedRecords: version >= NESTED_RECORDS_VERSION,
+  declaredKeys: version >= DECLARED_KEYS_VERSION,
 }));
 
 /** A shard of a later release has all features that this client knows. */

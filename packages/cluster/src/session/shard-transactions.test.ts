@@ -16,6 +16,7 @@ test("a read that is answered during the commit, as after a split, does not make
   const shards = {
     placement: { shardCount: 2, shardOf: (key: string) => (key === "a" ? 0 : 1) },
     async ask(shard: number, request: ShardRequest) {
+      if (request.kind === "featureVersion") return { kind: "featureVersion", version: 1 };
       if (request.kind === "identities") {
         if (shard === 1) late.resolve();
         await runtime.pass(0);

@@ -1,15 +1,9 @@
 import type { MaybePromise } from "@khonsu/core";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import {
-  ClientRows,
-  definitionOf,
-  encodeDefinition,
-  ownKeyOf,
-  type TableMetadata,
-} from "@khonsu/core/tables";
+import { ClientRows, definitionOf, encodeDefinition, ownKeyOf } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import { MIXED_ROWS_VERSION } from "../shard/feature-versions.ts";
+import { DECLARED_KEYS_VERSION, MIXED_ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   type Baseline,
   byCodeUnits,
@@ -22,7 +16,6 @@ import type { ClusterState } from "./cluster-state.ts";
 import type { CommitAttempt } from "./commit/commit-attempt.ts";
 import { newestIdentity, readNewest } from "./newest-reads.ts";
 import {
-  deletesRows,
   encodingGroups,
   namedResolution,
   STEP_ROWS,
@@ -31,14 +24,13 @@ import {
   toPut,
   toRowsOperation,
 } from "./operations.ts";
-import { refreshVersion, reportedFeatures } from "./reported-versions.ts";
+import { hasRaisedVersion, refreshVersion, reportedFeatures } from "./reported-versions.ts";
 import { guardsToSend } from "./rules/guard-log.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
 import {
   applyIntent,
   defaultKeyStep,
   intentOf,
-  type MergeStep,
   onlyRowsOf,
   rowStepOf,
   stepsOf,
@@ -72,6 +64,12 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
     tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
   const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
+    if (intents.length > 0 && !reportedFeatures(shards, shard).declaredKeys) {
+      // TB-34: only a client's first commits wait for the version, since a node that is down for its upgrade
+      // delays the response.
+      if (hasRaisedVersion(shards, shard)) refreshVersion(tx.host, shard, DECLARED_KEYS_VERSION);
+      else await tx.versionOf(intents[0]!.key, { wanted: DECLARED_KEYS_VERSION });
+    }
     const made = intents.map((intent) => {
       const write = toWrite(attempt, intent, shard);
       return intent.policy.onConflict === "append" ? withOwnMergeKey(tx, write, shard) : write;
@@ -91,6 +89,7 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
     const rows = tx.reads.rowsOf(shard);
     // Other transactions keep the encoding that every release reads.
     const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
+    const features = reportedFeatures(shards, shard);
     const request: ShardTransaction = {
       isolation: tx.isolation,
       snapshot,
@@ -107,7 +106,8 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
             .sort()
         : [],
       epoch: keys?.epochOf(shard),
-      supportsTables: reportedFeatures(shards, shard).tables && !isPlain ? true : undefined,
+      supportsTables: features.tables && !isPlain ? true : undefined,
+      declaresKeys: (features.declaredKeys && writes.length > 0) || undefined,
     };
     requests.set(shard, guards?.has(shard) ? { ...request, guards: guards.get(shard) } : request);
   }
@@ -179,8 +179,6 @@ function toMergeWrite(
   const { tx } = attempt;
   const { intent, key, basis } = given;
   const step = takesRows ? rowStepOf(given) : undefined;
-  if (step !== undefined && given.isEnsured === true && !tx.tables.hasSeen(key))
-    return tx.tables.peek(key).then(() => toMergeWrite(attempt, given, shard, takesRows));
   const features = reportedFeatures(tx.host.shards, shard);
   if (step instanceof ClientRows && given.isEnsured !== true && attempt.sendsPartialRecords) {
     const operation = toPartialOperation(given, step, tx.tables.known(key), features);
@@ -194,7 +192,7 @@ function toMergeWrite(
     refreshVersion(tx.host, shard, MIXED_ROWS_VERSION);
   const isByRow =
     step !== undefined &&
-    !(given.isEnsured === true && keepsKeyAsWhole(tx.tables.seen(key), step)) &&
+    given.isEnsured !== true &&
     // An earlier shard can create a table from such rows only in a merge.
     (columns === undefined || takesColumns || tx.tables.known(key) !== undefined);
   if (isByRow) {
@@ -226,16 +224,6 @@ function toMergeWrite(
   return tx
     .applied(intent, key, true)
     .then((value) => toWholeWrite(attempt, mayReplace ? failing(based) : based, value, shard));
-}
-
-/**
- * Whether a write of the whole table, which `ensure` needs, leaves it the key that the rows would. A merge
- * gives it no working key, and the put that deletions need removes it.
- */
-function keepsKeyAsWhole(metadata: TableMetadata | undefined, step: MergeStep): boolean {
-  return (
-    metadata?.definition !== undefined || (metadata?.keyColumn === step.keyColumn && !deletesRows(step, true))
-  );
 }
 
 function failing(write: WriteIntent): WriteIntent {

@@ -32,6 +32,7 @@ import {
   type WriteMode,
   withRows,
 } from "./tables/table-writes.ts";
+import { tableToDeclare } from "./tables/working-keys.ts";
 import type { ChangeMode, ShardTransaction, Write } from "./transaction.ts";
 import { ShardValue } from "./values/shard-value.ts";
 import type { Versions } from "./versions.ts";
@@ -130,11 +131,12 @@ export function resolveConflicts(transaction: ShardTransaction, context: Certify
   return { conflicts, dropped };
 }
 
-/** TB-19, TB-23. Clients before 0.4.0 know the first refusal, and do not retry after it. */
+/** TB-19, TB-23, TB-34. Clients before 0.4.0 know the first refusal, and do not retry after it. */
 function brokenGuard(transaction: ShardTransaction, context: CertifyContext): Refusal | undefined {
-  const redefined = tableWithOtherRules(transaction, context.versions);
+  const { versions } = context;
+  const redefined = tableWithOtherRules(transaction, versions) ?? tableToDeclare(transaction, versions);
   if (redefined !== undefined) return { kind: "unmergeable", key: redefined, code: "KHONSU_STORAGE_FORMAT" };
-  const changed = tableWithBrokenGuard(transaction, context.versions);
+  const changed = tableWithBrokenGuard(transaction, versions);
   return changed === undefined ? undefined : conflict("read-write", changed, context);
 }
 

@@ -96,5 +96,8 @@ export const PREPARED_KEYS_VERSION = SET_NULL_VERSION;
 /** The feature version from which a change record may have dictionaries, lists and structs (TX-52). */
 export const NESTED_RECORDS_VERSION = SET_NULL_VERSION;
 
+/** The feature version from which a transaction can refuse to use or to leave a working key (TB-34). */
+export const DECLARED_KEYS_VERSION = 10;
+
 /** The highest feature version that this code knows. @internal */
-export const LATEST_VERSION = SET_NULL_VERSION;
+export const LATEST_VERSION = DECLARED_KEYS_VERSION;

@@ -8,6 +8,7 @@ import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { isChangeWithSetNull, isStrictChange, isTextWithSetNull, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
 import {
+  DECLARED_KEYS_VERSION,
   DEFAULTS_VERSION,
   GUARDS_VERSION,
   MERGE_VERSION,
@@ -169,6 +170,7 @@ export function changesDefinition({ operation }: Write): boolean {
 /** The feature version that a shard needs before the transaction may enter its log. */
 export function requiredVersion(transaction: ShardTransaction): number {
   const { applyMs, guards, writes } = transaction;
+  if (transaction.declaresKeys === true) return DECLARED_KEYS_VERSION;
   if (transaction.takesDefaults === true) return DEFAULTS_VERSION;
   if (writes.some(definesSetNull)) return SET_NULL_VERSION;
   if (writes.some((write) => hasRows(write, RowList.isNested))) return NESTED_RECORDS_VERSION;
@@ -290,6 +292,8 @@ export interface ShardTransaction {
    * @internal
    */
   readonly takesDefaults?: boolean | undefined;
+  /** TB-34, from `DECLARED_KEYS_VERSION` on: no write may meet or leave a working key. @internal */
+  readonly declaresKeys?: boolean | undefined;
 }
 
 /** The content of a vote and of a commit decision. */

@@ -57,7 +57,7 @@ const UPSERTS: readonly (readonly [string, readonly Body[], Logins])[] = [
   ["before a named key", [upsert({ b: 7 }), upsert({ b: 8 }, "email")], { a: 7, b: 8 }],
 ];
 
-test.each([3, LATEST_VERSION])("an upsert goes by the working or primary key, at version %i", (version) =>
+test.each([3, LATEST_VERSION])("an upsert goes by the primary key, at version %i", (version) =>
   withSession(version, async (session) => {
     for (const [name, writes, expected] of UPSERTS) {
       for (const manner of ["blind", "read back", "declared"]) {
@@ -74,7 +74,7 @@ test.each([3, LATEST_VERSION])("an upsert goes by the working or primary key, at
   }),
 );
 
-test("a named key column applies, and so does the default once the table is replaced", () =>
+test("in a table without a primary key a named key column applies, and otherwise the default", () =>
   withSession(LATEST_VERSION, async (session) => {
     const replace: Body = (tx, key) => tx.write(key, logins({ a: 7 }));
     const cases = [
@@ -82,7 +82,7 @@ test("a named key column applies, and so does the default once the table is repl
       [replace, upsert({ b: 7, c: 1 })],
     ];
     for (const [key, writes] of Object.entries(cases)) {
-      await session.transact((tx) => byRow("a", 7)(tx, key));
+      await session.transact((tx) => upsert({ a: 7 }, "email")(tx, key));
       await session.transact((tx) => {
         for (const write of writes) write(tx, key);
       });

@@ -52,14 +52,13 @@ test("a shard rejects a full dictionary while an older node is a member, and wid
   });
 });
 
-test("writes of whole values switch nothing, and the first append does", () =>
+test("the first write switches a shard to the latest version, and a split passes that on", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const session = cluster.node(1).session();
+    expect(versionOf(cluster, 0)).toBe(1);
     await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, cities(0, 128))));
     await migration(cluster, SPLIT);
-    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, 1]);
-    await cluster.runtime.settle(session.transact((tx) => tx.append(MOVED, cities(128, 1))));
-    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, LATEST_VERSION]);
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([LATEST_VERSION, LATEST_VERSION]);
   }));
 
 test.each([2, 3])("a transaction that read a row before a split commits after it, at version %i", (version) =>

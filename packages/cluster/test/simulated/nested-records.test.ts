@@ -92,7 +92,9 @@ test("the rows of nested records move to a new shard and back, and take further 
     const shards = TABLES.map((name) => cluster.placement.shardOf(name));
     expect(new Set(shards).size).toBe(2);
     const added = shards.find((shard) => shard !== 0)!;
-    expect(cluster.node(1).replicaOf(added)!.log.machine.featureVersion).toBe(NESTED_RECORDS_VERSION);
+    expect(cluster.node(1).replicaOf(added)!.log.machine.featureVersion).toBeGreaterThanOrEqual(
+      NESTED_RECORDS_VERSION,
+    );
     expect(await settle(session.transact(rowsOfEach))).toEqual(TABLES.map(() => CHANGED));
     const place = { zip: 7 };
     const update: Body = (tx) =>

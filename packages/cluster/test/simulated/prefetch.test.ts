@@ -7,7 +7,7 @@ import {
 } from "@khonsu/cluster";
 import { KeyMap, pause } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
+import { inferredKey, internalsOf } from "@khonsu/core/tables";
 import { Float64, Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { EVEN, inCluster, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
@@ -79,8 +79,10 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
       }
     });
     return cluster.runtime.settle(
-      created.then(() => {
+      created.then(async () => {
         session.observe(rival.observed);
+        // The first blind write of a table would otherwise ask whether it is declared.
+        await session.transact((tx) => tx.describeTable(EVEN));
         return run({ afterConflict, afterReading, hooks, overwrite, requests, rival, session, sleep });
       }),
     );
@@ -190,7 +192,7 @@ test("a prefetched row also serves a read by an inferred key of the same column"
   withClient(async ({ afterConflict, requests }) => {
     const found = await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
       const table = internalsOf(tx).batchTable!(EVEN);
-      const metadata = { ...(await table.metadata())!, keyColumn: table.inferredKey("id") };
+      const metadata = { ...(await table.metadata())!, keyColumn: inferredKey("id") };
       requests.length = 0;
       const index = { name: "", on: ["id"], unique: true };
       return Counter.rows(await table.matching(metadata, index, Counter.toBatch([{ id: 2, count: 0 }])));

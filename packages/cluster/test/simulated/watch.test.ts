@@ -164,8 +164,7 @@ test("a watch reports the rows that a commit has changed, with the whole table",
     [[[3, 3]], [1]],
     [[[2, 4]], []],
     undefined,
-    // If a table was written as a whole, the first change by key rewrites the whole table.
-    undefined,
+    [[[6, 6]], []],
     [[], [5]],
   ]);
   expect(changes.map((each) => rowsOf(each.batch)?.sort())).toEqual([

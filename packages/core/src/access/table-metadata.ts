@@ -2,7 +2,7 @@
 import { Field, Schema } from "apache-arrow";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
-import { columnsOfKey, plainKeyName } from "../row-codec/composite-key.ts";
+import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
 import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
 import { normalRules } from "../row-codec/rule-options.ts";
@@ -16,9 +16,7 @@ import { definitionOf } from "../values/table-writes.ts";
 export interface TableMetadata {
   readonly schema: Schema;
   readonly definition: TableDefinition | undefined;
-  /**
-   * The key of the definition, or else the column by which rows were last changed, maybe as `inferredKey`.
-   */
+  /** The primary key of a declared table. Any other table may have an `inferredKey`. */
   readonly keyColumn: string | undefined;
 }
 
@@ -33,12 +31,8 @@ export function describeTable(
   rowCount: number,
 ): TableDescription {
   const indexes = (definition?.indexes ?? []).map(({ name, on, unique }) => [name, { on: [...on], unique }]);
-  const key =
-    definition === undefined
-      ? keyColumn === undefined
-        ? []
-        : [plainKeyName(keyColumn)]
-      : [...definition.key];
+  const own = ownKeyOf({ keyColumn });
+  const key = definition === undefined ? (own === undefined ? [] : [own]) : [...definition.key];
   const isNullable = (name: string) => definition === undefined || !key.includes(name);
   return {
     columns: declaredSchema(schema).fields.map(({ name, type, nullable }) => ({
@@ -65,7 +59,7 @@ const knownTypes = new WeakMap<Schema, Map<string, SomeRowType<Row>>>();
  * The row type of `tx.table(name)`.
  *
  * @internal
- * @param defaultKey the store's `keyColumn`, for a table that was never changed by key
+ * @param defaultKey the store's `keyColumn`, for a table without a primary key
  * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING` if the table is absent or has no key
  */
 export function rowTypeOf(
@@ -80,12 +74,13 @@ export function rowTypeOf(
       `Cannot use ${table} without a row type: there is no such table`,
     );
   }
-  const { schema, keyColumn = schema.fields.find((field) => field.name === defaultKey)?.name } = metadata;
+  const keyColumn =
+    ownKeyOf(metadata) ?? metadata.schema.fields.find(({ name }) => name === defaultKey)?.name;
   if (keyColumn === undefined) {
     const message = `Cannot use ${table} without a row type: it has no key. Call defineTable(${table}, { key })`;
     throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", message);
   }
-  return typeByKey(metadata, plainKeyName(keyColumn));
+  return typeByKey(metadata, keyColumn);
 }
 
 function typeByKey({ schema, definition }: TableMetadata, keyColumn: string): SomeRowType<Row> {

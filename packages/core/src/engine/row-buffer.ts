@@ -153,7 +153,7 @@ export class RowBuffer implements KeyedRows {
   /** The columns of the first row that was put, unless the transaction had found the table by then. */
   declare newTableSchema?: Schema | undefined;
   /** Those through which rows were written whose conflicts may be resolved (RW-23). */
-  declare rowTypes: readonly Pick<SomeRowType, "schema" | "isDeclaring">[];
+  declare rowTypes: readonly Pick<SomeRowType, "schema">[];
   /** Whether a serializable transaction has given some of the rows as a batch (RW-23). */
   declare hasBatches: boolean;
   /** The entries of the rows by index, once ranges are read among many rows. */

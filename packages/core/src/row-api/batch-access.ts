@@ -16,8 +16,6 @@ import type { TableVersion } from "../values/table-difference.ts";
  */
 export interface BatchAccess {
   isWritten(): boolean;
-  /** False for a shard with replicas of an earlier release, where no working key refuses a duplicate. */
-  keepsInferredKeys(): boolean;
   metadata(): MaybePromise<TableMetadata | undefined>;
   /** The columns of a table that `metadata` has found. */
   schema(): Schema;

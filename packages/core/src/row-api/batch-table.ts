@@ -17,7 +17,7 @@ import { batchOfFound } from "../engine/table-reader.ts";
 import { findInPartitions } from "../partitions/find-rows.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
 import { writeRows } from "../partitions/write-rows.ts";
-import { columnsOfKey, inferredKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { columnsOfKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { decodeCursor, encodeCursor } from "../table/cursor.ts";
 import {
   constraintViolated,
@@ -87,13 +87,6 @@ export class BatchTable {
   /** The store's `keyColumn`. */
   get defaultKey(): string | undefined {
     return this.#store.policy.keyColumn;
-  }
-
-  /**
-   * The name under which to change rows by a column that no program has made the key. Call `metadata` first.
-   */
-  inferredKey(column: string): string {
-    return this.#access.keepsInferredKeys() ? inferredKey(column) : column;
   }
 
   /** Whether the transaction has written the table. */
@@ -227,7 +220,7 @@ export class BatchTable {
    * row of `before` becomes the row of `after` at its position. The rows are deleted only if `after` is
    * empty.
    *
-   * @param keyColumn the key of the table, or a column without duplicates that becomes its working key
+   * @param keyColumn the key of the table, or an `inferredKey` without duplicates
    * @param before complete rows, none with a null key
    * @throws KhonsuError `KHONSU_CONSTRAINT_VIOLATED`. The table is left unchanged.
    */

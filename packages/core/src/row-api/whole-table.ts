@@ -31,7 +31,7 @@ export function wholeTable(
 ): RowTableContext<Row, string, unknown> {
   const policy = rowPolicy(DEFAULT_POLICY, options);
   const apply = <T>(batch: RecordBatch | undefined, method: (table: AnyTable) => T): T => {
-    const source = new BatchSource(name, batch);
+    const source = new BatchSource(batch);
     const used = type ?? rowTypeOf(name, metadataOf(batch), policy.keyColumn);
     const result = method(new KeyedTable(source, state, state.scope, name, used, policy));
     const draft = new Draft(name, batch, NEWEST, batch);
@@ -72,11 +72,9 @@ class BatchSource implements HandleStore {
   readonly isLocal = true;
   readonly heap = undefined;
   buffer: RowBuffer | undefined = undefined;
-  readonly #name: string;
   readonly #batch: RecordBatch | undefined;
 
-  constructor(name: string, batch: RecordBatch | undefined) {
-    this.#name = name;
+  constructor(batch: RecordBatch | undefined) {
     this.#batch = batch;
   }
 
@@ -112,14 +110,16 @@ class BatchSource implements HandleStore {
 
   layoutOf(): undefined {}
 
-  declare(): never {
-    throw keepsNoDefinitions(this.#name);
+  needsDeclaration(name: string, type: SomeRowType): boolean {
+    if (type.hasOnlyKey) return false;
+    throw keepsNoDefinitions(name);
   }
 
   get rules(): never {
     return onlyIfDeclared();
   }
 
+  readonly declare = onlyIfDeclared;
   readonly changeDefinition = onlyIfDeclared;
   readonly noteRefusal = onlyIfDeclared;
   readonly partition = onlyIfDeclared;

@@ -20,19 +20,23 @@ export function columnsOfKey(keyName: string): string[] {
 const INFERRED = "\u001einferred\u001e";
 
 /**
- * Names a column as a working key that no program has asked for. Rows are changed by it, but it does not make
- * a duplicate from `append` an error. A change by the plain name turns it into an ordinary working key.
+ * Names the column by which an upsert or a SQL statement has changed rows of a table without a definition.
+ * The table keeps an index on that column, so that the next such change touches only its own rows. An
+ * inferred key decides no result: a duplicate from `append` just removes it, and it may be lost at any time.
  */
 export function inferredKey(column: string): string {
-  return INFERRED + column;
+  return isInferredKey(column) ? column : INFERRED + column;
 }
 
 export function isInferredKey(keyName: string): boolean {
   return keyName.startsWith(INFERRED);
 }
 
-/** The primary or working key of a table. An inferred key does not count, since no program has chosen it. */
-export function ownKeyOf(table: { readonly keyColumn: string | undefined } | undefined): string | undefined {
+/**
+ * The primary key of a table. In a shard it can also be a working key, which is the plain name of a column in
+ * a table without a definition. Only releases before 0.6.0 write those (TB-34).
+ */
+export function ownKeyOf(table: { readonly keyColumn?: string | undefined } | undefined): string | undefined {
   const name = table?.keyColumn;
   return name === undefined || isInferredKey(name) ? undefined : name;
 }

@@ -165,11 +165,12 @@ export class RowType<
   /** @internal */
   declare readonly format: RowFormat;
   /**
-   * Whether the first write through this row type declares the table.
+   * Whether it defines nothing but its columns and a primary key of one column. A write through such a row
+   * type need not read the table's definition, and is possible in a store that keeps no definitions.
    *
    * @internal
    */
-  readonly isDeclaring: boolean;
+  readonly hasOnlyKey: boolean;
   /** @internal */
   declare readonly decimals: readonly Field[];
   /** The conversion of each column that has one. @internal */
@@ -218,7 +219,7 @@ export class RowType<
       unique: unique!,
     }));
     checkPartitionColumns(schema, names, named, partitioning?.by ?? []);
-    this.isDeclaring = names.length > 1 || named.length > 0 || (rules ?? partitioning) !== undefined;
+    this.hasOnlyKey = names.length === 1 && named.length === 0 && (rules ?? partitioning) === undefined;
     this.mayRoundKeys = this.#positions.some((position) =>
       DataType.isTimestamp(schema.fields[position]!.type),
     );

@@ -173,9 +173,7 @@ function newRuleTest(
   };
 }
 
-/**
- * The reference with `to`. A parent that is not declared yet is declared by its working key, or else by `to`.
- */
+/** The reference with `to`. A parent that has no primary key yet is declared by `to`. */
 function* withParentColumns(store: RuleStore, child: string, reference: Reference): Flow<Reference> {
   const { name, table, on } = reference;
   const refuse = (why: string) =>
@@ -185,8 +183,8 @@ function* withParentColumns(store: RuleStore, child: string, reference: Referenc
     );
   const parent = yield* wait(store.metadata(table));
   if (parent === undefined) throw refuse("and there is no such table. Call defineTable for it first");
-  const working = ownKeyOf(parent);
-  const key = parent.definition?.key ?? (working === undefined ? reference.to : columnsOfKey(working));
+  const own = ownKeyOf(parent);
+  const key = own === undefined ? reference.to : columnsOfKey(own);
   if (key.length === 0) throw refuse("which has no key. Call defineTable for it first");
   if (parent.definition === undefined)
     yield* wait(store.changeDefinition(table, { kind: "define", schema: NO_COLUMNS, key, indexes: [] }));

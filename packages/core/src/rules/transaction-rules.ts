@@ -60,6 +60,11 @@ import {
  */
 export class TransactionRules {
   readonly store: RuleStore;
+  /**
+   * Whether the transaction runs the migrations of an app. Its row types may then have rules that their
+   * tables lack, because these are added and verified once the migrations have repaired the rows (TB-33).
+   */
+  isMigration = false;
   readonly #obligations: Obligations;
   /** If so, no reference has changed since its obligations were added. */
   #hasOnlyRowWrites = true;

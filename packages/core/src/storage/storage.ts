@@ -99,7 +99,7 @@ export interface Storage {
 
   /**
    * Whether the storage stores the `definition` of a `put` and of a `RowTable`, and returns it from `load`.
-   * Otherwise `defineTable` is rejected. Default: false.
+   * Otherwise `defineTable` is rejected, and so is a row type with more than a key column. Default: false.
    */
   readonly takesDefinitions?: boolean | undefined;
 

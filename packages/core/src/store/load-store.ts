@@ -9,7 +9,9 @@ import { batchOfValue, definitionOf, NEWEST, type PlainValue, type Value } from 
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
 import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
+import { inferredKey, isInferredKey } from "../row-codec/composite-key.ts";
 import type { StoredEntry } from "../storage/storage.ts";
+import { definitionOfKey } from "../table/definition.ts";
 import { storedDefinition } from "../table/stored-names.ts";
 import { resolveConflict } from "../transaction/conflict-resolution.ts";
 import { checkCount, checkIsolation, DEFAULT_POLICY, mergePolicy } from "../transaction/options.ts";
@@ -64,8 +66,22 @@ function loadedValue(entry: StoredEntry): Value {
   const rows = stored === undefined ? RowStore.over(batchOfValue(plain(), NEWEST)) : rowsOfTable(stored);
   const table =
     definition === undefined
-      ? new Table(key, rows, stored!.keyColumn, undefined)
+      ? tableWithKey(key, rows, stored!.keyColumn)
       : declaredTable(rows, storedDefinition(rows.schema, definition), key).verify();
   if (stored !== undefined) table.storedChunkRows = stored.chunkPlaces;
   return table;
+}
+
+/**
+ * A stored table without a definition. Before 0.6.0 such a table could have a working key, which becomes its
+ * primary key (TB-34). The storage gets the definition with the table's next change.
+ */
+function tableWithKey(name: string, rows: RowStore, keyColumn: string): Table {
+  try {
+    if (!isInferredKey(keyColumn)) return declaredTable(rows, definitionOfKey(keyColumn), name).verify();
+  } catch (error) {
+    // A working key could hold nulls, and in early releases duplicates. Those rows are kept.
+    if (!isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) throw error;
+  }
+  return new Table(name, rows, inferredKey(keyColumn), undefined);
 }

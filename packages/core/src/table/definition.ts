@@ -29,6 +29,11 @@ export interface TableDefinition {
   readonly partitioning?: Partitioning | undefined;
 }
 
+/** The definition of a table that has only a primary key. @internal */
+export function definitionOfKey(keyColumn: string): TableDefinition {
+  return { key: columnsOfKey(keyColumn), indexes: [], retiredColumns: [], retiredIndexes: [] };
+}
+
 const FORMAT = 1;
 /** Only a table with rules or partitions has this format, so that clients before 0.4.0 can use all others. */
 const RULES_FORMAT = 2;

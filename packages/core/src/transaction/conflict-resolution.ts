@@ -14,7 +14,7 @@ import { writeConflict } from "../isolation/commit-conflict.ts";
 import { decideConflict } from "../isolation/conflict-decision.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { Resolution, WriteOperation } from "../isolation/write-set.ts";
-import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
+import { columnsOfKey, inferredKey } from "../row-codec/composite-key.ts";
 import type { ConflictPolicy, Entry } from "./conflict-policy.ts";
 import { MergeOperation } from "./merge-operation.ts";
 import { isDefinedAlike, keepsMeaning } from "./redefinition.ts";
@@ -86,10 +86,11 @@ function keyColumnFor(
 ): string | undefined {
   const table = committed instanceof Table ? committed : undefined;
   if (table?.definition !== undefined) return table.keyColumn;
-  if (policy.keyColumn === undefined || policy.isKeyColumnRequired) return policy.keyColumn;
-  const keyColumn = ownKeyOf(table) ?? policy.keyColumn;
+  const { keyColumn, isKeyColumnRequired } = policy;
+  if (keyColumn === undefined) return undefined;
   const has = (side: Value) => columnsOfKey(keyColumn).every((name) => side.schema.names.includes(name));
-  return has(value) && (committed === undefined || has(committed)) ? keyColumn : undefined;
+  const isUsed = isKeyColumnRequired || (has(value) && (committed === undefined || has(committed)));
+  return isUsed ? inferredKey(keyColumn) : undefined;
 }
 
 function resolutionBy(

@@ -9,7 +9,8 @@ import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts"
 import { bufferOf, Draft } from "../engine/draft.ts";
 import { canChangeInPlace, type PendingRow, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
-import { NEWEST, type Value } from "../engine/value.ts";
+import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
+import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { isOwnStep } from "../table/conform.ts";
@@ -217,6 +218,10 @@ export class MergeOperation {
 
   applyTo(outcome: WriteResult<Value>): void {
     const { base } = outcome;
+    if (definitionOf(base) === undefined) {
+      const first = this.steps.find((step) => "change" in step || step.keyColumn !== undefined);
+      if (first !== undefined && !("change" in first)) refuseLostKey(this.#key, first.keyColumn!);
+    }
     const buffer =
       base instanceof Table ? this.#withoutMetDefinition(base).asRowsOf(base, NEWEST) : undefined;
     if (buffer !== undefined) {
@@ -311,6 +316,16 @@ export class OwnValue {
     const value = this.steps.resultOver(this.start, NEWEST)!;
     return value instanceof Table ? value.verify() : value;
   }
+}
+
+/**
+ * For a commit that finds the table absent or without a definition. If its rows were written by a primary
+ * key, another commit has dropped that table, and the rows would create it again without the key (TB-34).
+ *
+ * @throws CommitConflict in that case. The next attempt declares the table.
+ */
+export function refuseLostKey(table: string, keyColumn: string): void {
+  if (!isInferredKey(keyColumn)) throw writeConflict(table);
 }
 
 /**

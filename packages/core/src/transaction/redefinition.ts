@@ -86,9 +86,9 @@ export function rowsKeepMeaning(buffer: RowBuffer, committed: Value | undefined)
   );
 }
 
-/** A row type with indexes would declare a table that has lost its definition. */
+/** A row type would declare a table that has lost its definition. */
 function staysDeclared({ rowTypes }: RowBuffer, committed: Value | undefined): boolean {
-  return definitionOf(committed) !== undefined || !rowTypes.some(({ isDeclaring }) => isDeclaring);
+  return definitionOf(committed) !== undefined || rowTypes.length === 0;
 }
 
 /** The first row would create an absent table with the columns of its row type. */

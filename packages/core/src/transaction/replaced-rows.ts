@@ -44,7 +44,8 @@ export function conflictingRows(state: TransactionState, buffer: RowBuffer): Pen
   const writtenAt = newest.rowCommits?.writtenAt ?? newest.timestamp;
   // Cells do not show a write of equal ones, so they decide only for the sake of `ignore`.
   const isByRow =
-    isTableBy(newest.value, keyColumn) && rows.some(({ onConflict }) => onConflict === "ignore");
+    (isTableBy(newest.value, keyColumn) || buffer.newTableSchema !== undefined) &&
+    rows.some(({ onConflict }) => onConflict === "ignore");
   return rows.filter(({ key, baselines, onConflict }) => {
     const { row = state.snapshot, table = state.snapshot } = baselines ?? {};
     const since = Math.min(row, table);

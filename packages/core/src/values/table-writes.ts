@@ -12,9 +12,10 @@ import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { checkIndexes } from "../engine/draft.ts";
 import { sqlDefaultColumn } from "../engine/sql-defaults.ts";
+import { isKhonsuError } from "../errors.ts";
 import { isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
 import { conformBatch, type Replaced } from "../table/conform.ts";
-import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";
+import { assertKeyedBy, definitionOfKey, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
 import { planTableChange, type TableChange } from "../table/table-change.ts";
 import { Rows } from "./rows.ts";
@@ -26,6 +27,7 @@ import {
   type StoredValue,
   tableBy,
   tableOver,
+  toBatch,
 } from "./stored-value.ts";
 
 /** Undefined unless the value is a declared table. @internal */
@@ -41,6 +43,17 @@ export function definitionOf(value: StoredValue | undefined): TableDefinition | 
  */
 export function declaredTable(rows: StoredValue, definition: TableDefinition, key: string): Rows {
   return withDefinition(rows, definition, key).verify(key);
+}
+
+/** Whether the column has no null and no duplicate. @internal */
+export function canBePrimaryKey(rows: StoredValue, keyColumn: string): boolean {
+  try {
+    declaredTable(toBatch(rows), definitionOfKey(keyColumn), "");
+    return true;
+  } catch (error) {
+    if (isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED")) return false;
+    throw error;
+  }
 }
 
 /**
@@ -67,7 +80,7 @@ export function replaceRows(base: StoredValue | undefined, rows: StoredValue, ke
 }
 
 /**
- * The result of `append` or `upsert`. A table that a program has changed by key rejects a duplicate key.
+ * The result of `append` or `upsert`. A table with a primary or working key rejects a duplicate key.
  *
  * @param keyColumn undefined to append
  * @throws KhonsuError as `appendRows`; `KHONSU_CONSTRAINT_VIOLATED`

@@ -10,10 +10,12 @@ import {
   finish,
   HEAP_BYTES,
   type IndexDefinition,
+  inferredKey,
   internalsOf,
   keyIndexOf,
   keyNameOf,
   type Overwritten,
+  ownKeyOf,
   plainKeyName,
   type Steps,
   tableBy,
@@ -136,7 +138,7 @@ export class TableWriter {
       const steps = [
         () => tx.upsert(this.#key, rows, keyColumn === undefined ? {} : { keyColumn }),
         // A column that is not the key yet may have duplicates, which only a read or the commit finds.
-        () => this.shape.metadata?.keyColumn === undefined && verify(this.#snapshot, this.#key),
+        () => this.shape.metadata?.keyColumn !== keyColumn && verify(this.#snapshot, this.#key),
       ];
       return this.#apply([], () => atomically(tx, steps));
     }
@@ -173,7 +175,7 @@ export class TableWriter {
     const movesKeys =
       values?.schema.fields.some(({ name }) => name === plainKeyName(keyColumn ?? "")) === true;
     let isByRow = keyColumn !== undefined && (constraints.length > 0 || !movesKeys);
-    // A working key may be null.
+    // An inferred key may be null.
     const check = (key: KeyValue | null) => (isByRow &&= key !== null);
     if (isByRow && metadata?.definition === undefined)
       await inSlices(eachKey(old, keyColumn!, this.#key, check));
@@ -200,7 +202,7 @@ export class TableWriter {
   *#keyOfWhole(batches: readonly RecordBatch[]): Steps<string | undefined> {
     const { metadata } = this.shape;
     if (metadata === undefined || metadata.definition !== undefined) return metadata?.keyColumn;
-    const keyColumn = this.#inferredKey();
+    const keyColumn = metadata.keyColumn ?? this.#inferredKey();
     if (keyColumn === undefined) return undefined;
     try {
       const table = tableBy(fromChunks([...batches]), keyColumn, this.#key);
@@ -215,11 +217,11 @@ export class TableWriter {
     }
   }
 
-  /** The working key, or else the store's key column as an inferred one. */
+  /** The table's own key, or else the store's key column as an inferred one. */
   #inferredKey(): string | undefined {
     const { metadata, schemaOfRows: schema } = this.shape;
     const column = schema.metadata.has(NO_KEY) ? undefined : this.#table?.defaultKey;
-    return metadata?.keyColumn ?? (column === undefined ? undefined : this.#table!.inferredKey(column));
+    return ownKeyOf(metadata) ?? (column === undefined ? undefined : inferredKey(column));
   }
 
   #write(rows: RecordBatch): Promise<void> {

@@ -60,7 +60,7 @@ function keyColumnsOf(edit: TableEdit): readonly string[] | undefined {
   const needsKey =
     edit.indexes.length + edit.references.length + edit.checks.length > 0 || columns.some(({ rule }) => rule);
   if (!needsKey) return undefined;
-  // Programs change the rows by their working key.
+  // In a cluster, a table that an earlier release has written may still have a working key (TB-34).
   const working = stored?.constraints[0]?.on;
   return working?.every((name) => edit.findColumn(name) !== undefined) ? working : [HIDDEN_KEY];
 }

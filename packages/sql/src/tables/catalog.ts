@@ -1,7 +1,14 @@
 /** The list of tables, with their keys and rules. */
 import type { TableRules, TransactionContext } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
-import { type IndexDefinition, internalsOf, keyIndexOf, NO_RULES, SEQUENCES } from "@khonsu/core/tables";
+import {
+  type IndexDefinition,
+  internalsOf,
+  keyIndexOf,
+  NO_RULES,
+  ownKeyOf,
+  SEQUENCES,
+} from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
 import { hasHiddenKey, visibleIndexes } from "./hidden-key.ts";
 import { summariesOf } from "./listing.ts";
@@ -35,7 +42,7 @@ export async function listTables(tx: TransactionContext): Promise<readonly Liste
   }));
 }
 
-/** The declared or working key, or else the store's key column if the table has it. */
+/** The table's own key, or else the store's key column if the table has it. */
 export async function primaryKeyOf(
   tx: TransactionContext,
   { indexes, key, schema }: ListedTable,
@@ -43,7 +50,7 @@ export async function primaryKeyOf(
   if (hasHiddenKey(schema)) return [];
   if (indexes.length > 0) return indexes[0]!.on;
   const table = internalsOf(tx).batchTable?.(key);
-  const keyColumn = (await table?.metadata())?.keyColumn;
+  const keyColumn = ownKeyOf(await table?.metadata());
   if (keyColumn !== undefined) return keyIndexOf(keyColumn).on;
   const inferred = table?.defaultKey ?? "id";
   return !schema.metadata.has(NO_KEY) && schema.fields.some(({ name }) => name === inferred)

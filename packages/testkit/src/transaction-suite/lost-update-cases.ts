@@ -295,8 +295,8 @@ export const LOST_UPDATE_CASES: Cases = {
     assert.equal(attempts, 2);
   },
 
-  "the last policy of a row applies in the first change of a table by key": async (stores) => {
-    await run(stores, (tx) => WRITES.write!(tx, 0));
+  "the last policy of a row applies": async (stores) => {
+    await openAccounts(stores);
     const attempts = await interleave(stores, {
       before: async (tx) => void (await update(tx, 2)),
       other: async (tx) => void (await update(tx, 1)),
@@ -332,25 +332,20 @@ export const LOST_UPDATE_CASES: Cases = {
     await stores.settle(later);
   },
 
-  "ignore decides for each row in the first change of a table by key": async (stores) => {
+  "ignore decides for each row of a table that was written whole": async (stores) => {
+    const upsert = (tx: TransactionContext, ...rows: ReturnType<typeof account>[]) =>
+      tx.upsert("accounts", Account.toBatch(rows));
     for (const start of [undefined, [account(1), account(2), account(3)]]) {
-      for (const isBatch of [false, true]) {
-        await run(stores, (tx) =>
-          start ? tx.write("accounts", Account.toBatch(start)) : tx.delete("accounts"),
-        );
-        const rows = [account(1, 10), account(2, 10), account(3, 10)];
-        const attempts = await interleave(stores, {
-          before: async (tx) => void (await tx.has("accounts")),
-          other: (tx) => accountsOf(tx).upsert(account(2, 20)),
-          after: (tx) => {
-            if (isBatch) tx.upsert("accounts", Account.toBatch(rows));
-            else for (const row of rows) accountsOf(tx).upsert(row);
-          },
-          options: { isolation: "repeatable-read", onConflict: "ignore" },
-        });
-        assert.equal(attempts, 1);
-        assert.deepEqual(await allAccounts(stores), [account(1, 10), account(2, 20), account(3, 10)]);
-      }
+      await run(stores, (tx) => tx.delete("accounts"));
+      if (start !== undefined) await run(stores, (tx) => tx.write("accounts", Account.toBatch(start)));
+      const attempts = await interleave(stores, {
+        before: async (tx) => void (await tx.has("accounts")),
+        other: (tx) => upsert(tx, account(2, 20)),
+        after: (tx) => upsert(tx, account(1, 10), account(2, 10), account(3, 10)),
+        options: { isolation: "repeatable-read", onConflict: "ignore" },
+      });
+      assert.equal(attempts, 1);
+      assert.deepEqual(await allAccounts(stores), [account(1, 10), account(2, 20), account(3, 10)]);
     }
   },
 };

@@ -12,7 +12,6 @@ import {
   definitionOf,
   emptyBatchOf,
   internalsOf,
-  isInferredKey,
   type LoadOptions,
   stageRows,
   type TableDefinition,
@@ -291,8 +290,7 @@ async function commit(store: StoreClient, checkedRows: CheckedRows): Promise<Loa
       hasRules(await internalsOf(tx).batchTable!(key).metadata())
     )
       throw wouldDropRules(key, "a new definition");
-    const used = adds === "upsert" ? { ...options, ...(await upsertKey(tx, key, how)) } : options;
-    const writeRows = async () => rows.writeIn(tx, used);
+    const writeRows = async () => rows.writeIn(tx, options);
     // With --if-absent there are no old rows, or the commit fails for that reason.
     await (how.ifAbsent ? writeRows() : cascades.run(tx, writeRows, newKeysIn(checkedRows)));
     tx.onCommit((timestamp) => {
@@ -332,19 +330,4 @@ function withPartitioning(
 async function newColumns(tx: TransactionContext, key: string, schema: Schema): Promise<Schema> {
   const stored = (await internalsOf(tx).batchTable!(key).metadata())?.schema.names;
   return stored === undefined ? schema : schema.select(schema.names.filter((name) => !stored.includes(name)));
-}
-
-/** `--upsert` by a column that is not the key of the table does not restrict a later `--append`. */
-async function upsertKey(
-  tx: TransactionContext,
-  key: string,
-  how: LoadHow,
-): Promise<Pick<LoadOptions, "keyColumn">> {
-  const table = internalsOf(tx).batchTable!(key);
-  const column = how.keyColumn ?? table.defaultKey;
-  const metadata = await table.metadata();
-  const usesOwnKey =
-    how.keyColumn === undefined && metadata?.keyColumn !== undefined && !isInferredKey(metadata.keyColumn);
-  const isKey = usesOwnKey || metadata?.definition !== undefined || metadata?.keyColumn === column;
-  return isKey || !column ? {} : { keyColumn: table.inferredKey(column) };
 }

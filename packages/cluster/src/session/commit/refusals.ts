@@ -1,7 +1,7 @@
 /** What follows a commit that did not take effect: another request, or an error. */
 import type { TransactionId } from "@khonsu/2pc";
 import type { WriteConflict } from "@khonsu/core";
-import { constraintViolated, decodeQuery, tableOfKey } from "@khonsu/core/tables";
+import { constraintViolated, decodeQuery, ownKeyOf, tableOfKey } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
@@ -19,6 +19,7 @@ import { checkBaselines } from "../snapshots/snapshot-baseline.ts";
 import { applyIntent } from "../write-intent.ts";
 import type { CommitAttempt } from "./commit-attempt.ts";
 import { clockSkew, refusalIn, toError, unconfirmed } from "./commit-errors.ts";
+import { declareWorkingKey } from "./declare-working-key.ts";
 import { validateReads, validateSome } from "./validate-reads.ts";
 
 /** The maximum delay before a transaction is repartitioned because its keys are moving, in milliseconds. */
@@ -115,14 +116,23 @@ async function explainRefusedRows(
   return false;
 }
 
-/** TB-19: the table has rules that the transaction has not applied. The next attempt knows them. */
+/**
+ * TB-19, TB-34: the table has another definition than the transaction has assumed, or a working key. The next
+ * attempt knows the definition.
+ */
 async function otherRules(
   tx: ClusterState,
   key: string,
   transactionId: TransactionId,
 ): Promise<ClusterError> {
-  tx.observe(await tx.tables.learnRules(tableOfKey(key)));
-  const message = `Cannot commit: the rules or partitions of ${JSON.stringify(key)} are new to this client. Run the transaction again`;
+  const name = tableOfKey(key);
+  let table = await tx.tables.learnDefinition(name);
+  if (table.definition === undefined && ownKeyOf(table) !== undefined) {
+    await tx.host.transact((own) => declareWorkingKey(own, name));
+    table = await tx.tables.learnDefinition(name);
+  }
+  tx.observe(table.at);
+  const message = `Cannot commit: the definition of ${JSON.stringify(key)} is new to this client. Run the transaction again`;
   const conflicts = [{ kind: "write-write", key }] as const;
   return new ClusterError("KHONSU_WRITE_CONFLICT", message, { retryable: true, transactionId, conflicts });
 }

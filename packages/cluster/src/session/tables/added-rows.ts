@@ -5,25 +5,16 @@ import { fieldsNotIn, MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@k
 import {
   checkUniqueKeys,
   doRowsFit,
-  keyNameAfter,
+  inferredKey,
   mergeRows,
   needsRules,
   ownKeyOf,
-  type TableMetadata,
   writeRows,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import { appendRows, keysIn } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
-import {
-  applyIntent,
-  defaultKeyStep,
-  lastRowsOf,
-  mergeOf,
-  onlyRowsOf,
-  replacesValue,
-  stepsOf,
-} from "../write-intent.ts";
+import { applyIntent, lastRowsOf, mergeOf, onlyRowsOf, replacesValue } from "../write-intent.ts";
 import { ownIntent, seenOwnMetadata } from "./own-metadata.ts";
 import { ShardTable } from "./shard-table.ts";
 import { TableOperation } from "./table-operation.ts";
@@ -84,9 +75,10 @@ export function addRows(
 ): void {
   const metadata = seenOwnMetadata(state, key);
   const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
-  const keyColumn = isDefaultKey ? (keyAfterWrites(state, key, metadata) ?? givenKey) : givenKey;
   const former = state.writes.get(key)?.intent;
   const isDeclared = metadata?.definition !== undefined;
+  const named = givenKey === undefined || isDeclared ? givenKey : inferredKey(givenKey);
+  const keyColumn = (isDefaultKey ? ownKeyOf(metadata) : undefined) ?? named;
   if (replacesValue(former)) {
     const value = mergeRows(applyIntent(ownIntent(state, key), undefined), batch, keyColumn, key);
     state.setWrite(key, { kind: "put", value, added: { rows: batch, keyColumn } }, policy);
@@ -118,19 +110,4 @@ export function addRows(
 
 function isDeletion(row: PendingRow | undefined): boolean {
   return row !== undefined && row.cells === undefined;
-}
-
-/** The key of the table after the transaction's own writes, as far as it is known. */
-function keyAfterWrites(
-  state: ClusterState,
-  key: string,
-  metadata: TableMetadata | undefined,
-): string | undefined {
-  if (metadata?.definition !== undefined) return metadata.keyColumn;
-  const intent = state.writes.get(key)?.intent;
-  let keyColumn = metadata?.keyColumn;
-  for (const step of stepsOf(intent).slice(defaultKeyStep(intent) === undefined ? 0 : 1)) {
-    if (step.keyColumn !== undefined) keyColumn = keyNameAfter(keyColumn, step.keyColumn);
-  }
-  return ownKeyOf({ keyColumn });
 }

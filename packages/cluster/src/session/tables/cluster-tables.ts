@@ -13,6 +13,7 @@ import {
   layoutOf,
   PARTITION_PREFIX,
   type PartitionLayout,
+  type SomeRowType,
   selectionOf,
   type TableAccess,
   type TableChange,
@@ -164,6 +165,16 @@ export class ClusterTables implements TableStore, HandleStore {
     if (nearby === key || !layout.fits(metadata?.definition)) return undefined;
     tables.noteDefinitionRead(nearby);
     return metadata;
+  }
+
+  needsDeclaration(name: string, { hasOnlyKey }: SomeRowType): boolean {
+    const { host, tables, writes } = this.#state;
+    if (!tables.isKnown(name) && writes.get(name)?.ownsDefinition !== true) {
+      if (!host.known.declared.has(name)) this.#operation.awaited("peek", () => tables.peek(name));
+      if (host.known.declared.has(name)) return false;
+    }
+    if (this.declared(name) !== undefined) return false;
+    return !hasOnlyKey || this.#operation.awaited("version", () => tables.keepsDefinitions(name));
   }
 
   declare(change: () => MaybePromise<void>): void {

@@ -2,7 +2,7 @@
  * What a client remembers of tables between transactions. A write of a table with rules first reads its
  * definition, and a blind write of any other fetches nothing. An operation on a partitioned table goes
  * straight to its partition. If this is out of date, a read shows that, or a shard refuses the commit (TB-19,
- * PT-4).
+ * TB-34, PT-4).
  */
 import type { TableRules } from "@khonsu/core";
 import { memoize } from "@khonsu/core/internal";
@@ -16,7 +16,12 @@ export interface KnownLayout {
   readonly isConfirmed: boolean;
 }
 
+/** A program may give each record its own table, and forgetting a name costs only one request. */
+const DECLARED_MAX = 4096;
+
 export class KnownTables {
+  /** Tables that a row type does not have to declare. */
+  readonly declared = new Set<string>();
   readonly rules = new Map<string, TableRules>();
   /** No entry is removed, so a table without one has not been partitioned in any transaction's view. */
   readonly layouts = new Map<string, KnownLayout>();
@@ -28,6 +33,9 @@ export class KnownTables {
     const name = tableOfKey(key);
     // An absent partition says nothing about its table.
     if (name !== key && definition?.partitioning === undefined) return;
+    if (this.declared.size === DECLARED_MAX) this.declared.clear();
+    if (definition === undefined) this.declared.delete(name);
+    else this.declared.add(name);
     if (definition?.rules === undefined) this.rules.delete(name);
     else this.rules.set(name, definition.rules);
     const [known, layout] = [this.layouts.get(name), layoutOf(name, definition)];

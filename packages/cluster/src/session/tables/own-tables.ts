@@ -4,6 +4,7 @@ import {
   ClientRows,
   changesNullability,
   emptyTable,
+  isSameKeyName,
   type TableChange,
   type TableMetadata,
 } from "@khonsu/core/tables";
@@ -83,9 +84,13 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
   // Under read committed an upsert has one basis for all its rows, which changes of rows cannot keep.
   const isIgnored = write?.policy.onConflict === "ignore" && state.isolation !== "read-committed";
   const upsert = isIgnored ? rowStepOf(write) : undefined;
-  if (upsert instanceof ClientRows || upsert?.keyColumn !== keyColumn || upsert.rows.numRows === 0)
+  if (
+    upsert instanceof ClientRows ||
+    !isSameKeyName(upsert?.keyColumn, keyColumn) ||
+    upsert!.rows.numRows === 0
+  )
     return ownIntent(state, key);
-  const batch = toBatch(upsert.rows);
+  const batch = toBatch(upsert!.rows);
   const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
   const { rows, source } = rowsOfBatch(buffer.table, batch, { onConflict: "ignore" });
   buffer.fill(rows);

@@ -20,7 +20,6 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
   const keysOf = () => [key, ...(state.layoutOf(key)?.keys ?? [])];
   return {
     isWritten: () => keysOf().some((each) => state.writes.get(each) !== undefined),
-    keepsInferredKeys: () => state.supportsTables(key),
     schema: () => certainOwnMetadata(state, describingKey(state, key))!.schema,
     metadata: () =>
       operations.modify(

@@ -128,10 +128,10 @@ export class ShardTable implements TableAccess {
     });
   }
 
-  /** A shard does not know that the row type would declare a table, so that decision counts as a read. */
-  noteRowType({ isDeclaring }: SomeRowType): void {
+  /** The definition counts as read if the write has compared it with the row type (RW-23). */
+  noteRowType({ hasOnlyKey }: SomeRowType): void {
     const state = this.#state;
-    if (isDeclaring && state.isolation === "serializable") state.tables.noteDefinitionRead(this.#name);
+    if (!hasOnlyKey && state.isolation === "serializable") state.tables.noteDefinitionRead(this.#name);
   }
 
   /** The callers record it, since opening the table can be refused too. */

@@ -119,13 +119,12 @@ export class TableReads {
     this.#state.host.known.note(key, metadata?.definition);
   }
 
-  /**
-   * Tells the client the newest rules and layout of a table. Resolves with a timestamp at which it has them.
-   */
-  async learnRules(key: string): Promise<CommitTimestamp> {
-    const { at, definition } = await readNewestRows(this.#state, metadataRead(key));
+  /** Tells the client the newest definition of a table. Resolves with the shard's response. */
+  async learnDefinition(key: string): Promise<FoundRows & { readonly at: CommitTimestamp }> {
+    const response = await readNewestRows(this.#state, metadataRead(key));
+    const { definition } = response;
     this.#state.host.known.note(key, definition === undefined ? undefined : definitionIn(definition));
-    return at;
+    return response;
   }
 
   /** Whether the response has the metadata that `peek` gave. */

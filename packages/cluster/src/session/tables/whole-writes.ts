@@ -30,6 +30,7 @@ export function putOf(
   const expected = given === undefined ? given : (checkCount("ifVersion", Number(given)) as CommitTimestamp);
   const policy = mergePolicy(state.policy, options);
   return () => {
+    if (value === undefined) state.host.known.declared.delete(key);
     // The shard applies the committed definition. One that the transaction has changed is sent with the rows.
     const isRedefined = value !== undefined && state.writes.get(key)?.ownsDefinition === true;
     const own = isRedefined ? ownValue(state, key, value) : value;

@@ -1,13 +1,22 @@
 /** Tests the key column that a shard chooses for an upsert that names none (TX-44). */
 
+import { readFileSync } from "node:fs";
+import { brotliDecompressSync } from "node:zlib";
 import { encodeBatches } from "@khonsu/core/values";
 import { expect, test } from "vitest";
 import { inferredKey } from "../../../../core/src/row-codec/composite-key.ts";
 import { byRow, type Logins, logins, loginsIn } from "../../../test/logins.ts";
 import { change, cities, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { decodeCheckpoint } from "../../wire/checkpoint-codec.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
-import { LATEST_VERSION, OWN_KEY_VERSION, TABLES_VERSION } from "../feature-versions.ts";
+import {
+  DECLARED_KEYS_VERSION,
+  LATEST_VERSION,
+  OWN_KEY_VERSION,
+  TABLES_VERSION,
+} from "../feature-versions.ts";
+import { ShardStateMachine } from "../state-machine.ts";
 import { type KeyOperation, requiredVersion, type ShardTransaction } from "../transaction.ts";
 
 const byDefault = (rows: Logins): KeyOperation => ({ ...byRow(rows, "fail", "id"), isDefaultKey: true });
@@ -37,6 +46,32 @@ test.each([
     log.commit(upsert({ b: 7 }));
     expect(loginsIn(log)).toEqual({ b: 7 });
   }
+});
+
+test.each([
+  ["a put", put(logins({ b: 1 }))],
+  ["a change of rows", byRow({ b: 1 })],
+  ["a merge", mergedByDefault({ b: 1 })],
+])("TB-34: %s of a table with a working key is refused only if it is marked", (_, operation) => {
+  const log = logAfter(byRow({ a: 7 }), LATEST_VERSION);
+  expect(log.commit(operation, { declaresKeys: true })).toBe("KHONSU_STORAGE_FORMAT");
+  expect(log.commit(operation)).toBe("committed");
+  expect(log.value.definition).toBeUndefined();
+});
+
+test("TB-34: a marked write leaves an inferred key, but no working key", () => {
+  const log = logAfter(put(logins({ a: 7 })), LATEST_VERSION);
+  const marked = { declaresKeys: true };
+  expect(log.commit(byRow({ b: 1 }), marked)).toBe("KHONSU_STORAGE_FORMAT");
+  expect(log.commit(byRow({ b: 1 }, "fail", inferredKey("email")), marked)).toBe("committed");
+});
+
+test("TB-34: a marked transaction stays prepared in a stored checkpoint of format 10", () => {
+  const log = logAfter(put(logins({ a: 7 })), DECLARED_KEYS_VERSION);
+  const { id } = log.prepare(byRow({ b: 1 }, "fail", inferredKey("email")), { declaresKeys: true });
+  const file = new URL("../../../test/checkpoint-10.br", import.meta.url);
+  log.machine = new ShardStateMachine(0, decodeCheckpoint([brotliDecompressSync(readFileSync(file))]));
+  expect([log.decide(id), loginsIn(log)]).toEqual(["committed", { a: 7, b: 1 }]);
 });
 
 test("conflicts and locks name the rows by the working key, also after a restore", () => {

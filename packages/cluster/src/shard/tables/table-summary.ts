@@ -1,7 +1,9 @@
 /** Describes the values of a shard without their rows, for lists of tables. */
+import { ownKeyOf } from "@khonsu/core/tables";
 import { RowError } from "../row-error.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 import { encodedColumnsOf } from "./found-rows.ts";
+import { listedDefinition } from "./working-keys.ts";
 
 export interface ValueSummary {
   readonly rows: number;
@@ -27,14 +29,14 @@ function summarize(value: ShardValue): ValueSummary {
   const { byteLength: bytes, definition } = value;
   try {
     const { numRows, schema } = value.peek();
-    return { rows: numRows, bytes, definition, columns: encodedColumnsOf(schema) };
+    return { rows: numRows, bytes, definition: listedDefinition(value), columns: encodedColumnsOf(schema) };
   } catch (error) {
     if (error instanceof RowError) return { rows: 0, bytes, definition, columns: new Uint8Array(0) };
     throw error;
   }
 }
 
-/** Whether a list shows the value: it is declared, or has at least `bytesMin`. */
+/** Whether a list shows the value: it has a key, or at least `bytesMin`. */
 export function isListed(value: ShardValue, bytesMin: number): boolean {
-  return value.definition !== undefined || value.byteLength >= bytesMin;
+  return ownKeyOf(value) !== undefined || value.byteLength >= bytesMin;
 }

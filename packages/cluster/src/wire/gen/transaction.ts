@@ -54,6 +54,7 @@ type TransactionMessage = {
   readonly guards?: readonly RuleGuard[] | undefined;
   readonly applyMs?: number | undefined;
   readonly takesDefaults?: boolean | undefined;
+  readonly declaresKeys?: boolean | undefined;
 };
 export type Transaction = ReturnType<typeof hooks.toTransaction>;
 export const Transaction: wire.Codec<Transaction> = {
@@ -74,6 +75,7 @@ export const Transaction: wire.Codec<Transaction> = {
     for (const item of value.guards ?? wire.NO_ITEMS) wire.writeNested(writer, 13, RuleGuard, item);
     if (value.applyMs) writer.presentUint(14, value.applyMs);
     if (value.takesDefaults) writer.presentUint(15, value.takesDefaults ? 1 : 0);
+    if (value.declaresKeys) writer.presentUint(16, value.declaresKeys ? 1 : 0);
   },
   read(reader) {
     let $isolation: TransactionMessage["isolation"] | undefined;
@@ -91,6 +93,7 @@ export const Transaction: wire.Codec<Transaction> = {
     let $guards: TransactionMessage["guards"] | undefined;
     let $applyMs: TransactionMessage["applyMs"] | undefined;
     let $takesDefaults: TransactionMessage["takesDefaults"] | undefined;
+    let $declaresKeys: TransactionMessage["declaresKeys"] | undefined;
     let seen = 0;
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
@@ -109,6 +112,7 @@ export const Transaction: wire.Codec<Transaction> = {
         case 13: $guards = wire.append($guards ?? wire.NO_ITEMS, reader.nested(RuleGuard.read)); break;
         case 14: seen = wire.once(reader, seen, 8192, "Transaction.applyMs"); $applyMs = (reader.uint32()) || undefined; break;
         case 15: seen = wire.once(reader, seen, 16384, "Transaction.takesDefaults"); $takesDefaults = (reader.bool()) || undefined; break;
+        case 16: seen = wire.once(reader, seen, 32768, "Transaction.declaresKeys"); $declaresKeys = (reader.bool()) || undefined; break;
         default: throw reader.unsupported(`Transaction has field ${field}`);
       }
     }
@@ -116,7 +120,7 @@ export const Transaction: wire.Codec<Transaction> = {
     wire.rising($reads, (item) => item.key, "Transaction.reads");
     wire.rising($writes, (item) => item.key, "Transaction.writes");
     wire.rising($readBack, wire.itself, "Transaction.read_back");
-    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads, guards: $guards, applyMs: $applyMs, takesDefaults: $takesDefaults };
+    const value: wire.Mutable<TransactionMessage> = { isolation: $isolation, snapshot: $snapshot, proposed: $proposed, observed: $observed, reads: $reads, ranges: $ranges, writes: $writes, readBack: $readBack, mergeVersion: $mergeVersion, epoch: $epoch, rows: $rows, uploads: $uploads, guards: $guards, applyMs: $applyMs, takesDefaults: $takesDefaults, declaresKeys: $declaresKeys };
     return hooks.toTransaction(value);
   },
 };

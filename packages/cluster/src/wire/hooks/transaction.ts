@@ -24,7 +24,7 @@ type TransactionMessage = Omit<ShardTransaction, "supportsTables"> & { readonly 
 
 export function fromTransaction(transaction: ShardTransaction): TransactionMessage {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = transaction;
-  const { epoch, rows, uploads, guards, applyMs, takesDefaults } = transaction;
+  const { epoch, rows, uploads, guards, applyMs, takesDefaults, declaresKeys } = transaction;
   const mergeVersion = versionOf(transaction);
   return {
     isolation,
@@ -42,12 +42,13 @@ export function fromTransaction(transaction: ShardTransaction): TransactionMessa
     guards,
     applyMs,
     takesDefaults,
+    declaresKeys,
   };
 }
 
 export function toTransaction(message: TransactionMessage): ShardTransaction {
   const { isolation, snapshot, proposed, observed, reads, ranges, writes, readBack } = message;
-  const { mergeVersion, epoch, rows, uploads, guards, applyMs, takesDefaults } = message;
+  const { mergeVersion, epoch, rows, uploads, guards, applyMs, takesDefaults, declaresKeys } = message;
   if (mergeVersion < MERGE_VERSION || mergeVersion > TABLES_VERSION) throw otherMergeVersion(mergeVersion);
   const request: Mutable<ShardTransaction> = {
     isolation,
@@ -65,6 +66,7 @@ export function toTransaction(message: TransactionMessage): ShardTransaction {
   if (guards !== undefined) request.guards = guards;
   if (applyMs !== undefined) request.applyMs = applyMs;
   if (takesDefaults === true) request.takesDefaults = true;
+  if (declaresKeys === true) request.declaresKeys = true;
   if (mergeVersion === TABLES_VERSION) request.supportsTables = true;
   checkTransaction(request);
   if (versionOf(request) !== mergeVersion) throw malformed(`a transaction has version ${mergeVersion}`);

@@ -7,7 +7,7 @@ import { RowBuffer } from "../../engine/row-buffer.ts";
 import { isTableBy, Table } from "../../engine/table.ts";
 import { definitionOf, NEWEST } from "../../engine/value.ts";
 import { isKhonsuError } from "../../errors.ts";
-import { columnsOfKey, isInferredKey, ownKeyOf } from "../../row-codec/composite-key.ts";
+import { columnsOfKey, inferredKey, isInferredKey } from "../../row-codec/composite-key.ts";
 import { keyMismatch } from "../../table/definition.ts";
 import { FIRST, LAST } from "../../table/index-range.ts";
 import type { ConflictPolicy } from "../../transaction/conflict-policy.ts";
@@ -15,7 +15,7 @@ import { MergeOperation, OwnValue } from "../../transaction/merge-operation.ts";
 import { definingValue } from "../../transaction/reads.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
-import { OpenTable, workingKeyOf } from "./open-table.ts";
+import { keyColumnOf, OpenTable } from "./open-table.ts";
 
 export function append(
   state: TransactionState,
@@ -26,7 +26,7 @@ export function append(
   const steps = stepsOf(state.entry(key));
   // Once the transaction uses the table by row, a further step would copy the table for each read.
   const keyColumn =
-    steps?.step instanceof RowBuffer || steps?.isEvaluated === true ? workingKeyOf(state, key) : undefined;
+    steps?.step instanceof RowBuffer || steps?.isEvaluated === true ? keyColumnOf(state, key) : undefined;
   if (keyColumn === undefined || !tryRows(state, key, batch, policy, keyColumn, true))
     addStep(state, key, batch, policy, undefined);
 }
@@ -41,17 +41,12 @@ export function upsert(
   const former = state.entry(key);
   const defining = definingValue(state, key);
   const definition = definitionOf(defining);
-  // The default key column does not apply to a table that a program has given a key (TX-44).
-  const own = policy.isKeyColumnRequired
-    ? undefined
-    : ownKeyOf(definition === undefined ? { keyColumn: lastKeyOf(state, key) } : (defining as Table));
-  const keyColumn = own ?? policy.keyColumn!;
+  // The default key column does not apply to a declared table (TX-44).
+  const given = policy.keyColumn!;
+  const declaredKey = () => (policy.isKeyColumnRequired ? given : (defining as Table).keyColumn);
+  const keyColumn = definition === undefined ? inferredKey(given) : declaredKey();
   if (definition !== undefined && !isTableBy(defining, keyColumn))
     throw keyMismatch(key, definition.key, columnsOfKey(keyColumn));
-  // Rows that repeat the default key column are refused, since the caller may mean that column.
-  const mayMeanDefault = definition === undefined && keyColumn !== policy.keyColumn;
-  if (mayMeanDefault && batch.schema.names.includes(policy.keyColumn!))
-    checkUniqueKeys(batch, policy.keyColumn!, key, false);
   const kind = former?.operation.kind ?? "ensure";
   // A resolver function applies to the whole table.
   const isFew = batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
@@ -64,15 +59,6 @@ export function upsert(
   const isByRow = (isFew && policy.onConflict === "ignore") || (kind !== "ensure" && kind !== "delete");
   if (!isByRow || !tryRows(state, key, batch, policy, keyColumn, false))
     addStep(state, key, batch, policy, keyColumn);
-}
-
-/** Like `workingKeyOf`, but the upserts of the transaction that are still batches count too. */
-function lastKeyOf(state: TransactionState, key: string): string | undefined {
-  for (let steps = stepsOf(state.entry(key)); steps !== undefined; steps = steps.previous) {
-    if ("change" in steps.step) break;
-    if (steps.step.keyColumn !== undefined) return steps.step.keyColumn;
-  }
-  return workingKeyOf(state, key);
 }
 
 /** Returns false if the rows have to become a step. The commit then reports any mismatch. */

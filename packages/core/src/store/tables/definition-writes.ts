@@ -15,12 +15,21 @@ import { continueWrite, startOf, stepsOf } from "../../transaction/writes.ts";
  * table.
  */
 export function changeDefinition(state: TransactionState, key: string, change: TableChange): void {
-  requireDefinitions(state, key);
+  if (!declaresOnlyKey(change)) requireDefinitions(state, key);
   try {
     addChange(state, key, change);
   } catch (error) {
     throw noteRefusal(state, key, error, true);
   }
+}
+
+/**
+ * Rows can be written by key whatever the storage. If that stores no definitions, the table is declared only
+ * until the store is closed, and again by the next such write.
+ */
+function declaresOnlyKey(change: TableChange): boolean {
+  if (change.kind !== "define" || change.isImplicit !== true) return false;
+  return change.key.length === 1 && change.indexes.length === 0;
 }
 
 function addChange(state: TransactionState, key: string, change: TableChange): void {

@@ -18,7 +18,6 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
   return {
     isWritten: () =>
       [name, ...(ownLayout(state, name)?.keys ?? [])].some((key) => state.entry(key) !== undefined),
-    keepsInferredKeys: () => true,
     metadata: () => readMetadata(state, name),
     schema: () => readMetadata(state, name)!.schema,
     noteMetadataRead: () => {

@@ -26,7 +26,7 @@ import { put, startOf, stepsOf } from "../../transaction/writes.ts";
 import { append, upsert } from "./added-rows.ts";
 import { changeDefinition, requireDefinitions } from "./definition-writes.ts";
 import { ownLayout, partitionKey, readRows, rulesOf } from "./embedded-partitions.ts";
-import { OpenTable, workingKeyOf } from "./open-table.ts";
+import { keyColumnOf, OpenTable } from "./open-table.ts";
 
 /** It has no state of its own, so a transaction may have any number of them. */
 export class EmbeddedTables implements TableStore, HandleStore {
@@ -87,6 +87,10 @@ export class EmbeddedTables implements TableStore, HandleStore {
     if (value instanceof Table && value.definition !== undefined) return value;
     if (layout !== undefined) throw this.noteRefusal(key, missingPartition(layout, key));
     return undefined;
+  }
+
+  needsDeclaration(name: string): boolean {
+    return this.declared(name) === undefined;
   }
 
   declare(change: () => MaybePromise<void>): void {
@@ -159,7 +163,7 @@ export function readMetadata(state: TransactionState, name: string): TableMetada
   const steps = stepsOf(entry);
   const definition = definitionOf(value);
   const committed = () => readCommitted(state, name, true)?.value;
-  // Added rows can create a value, or give it a working key.
+  // Added rows can create a value, or give it an inferred key.
   if (
     definition === undefined &&
     steps !== undefined &&
@@ -178,7 +182,7 @@ export function readMetadata(state: TransactionState, name: string): TableMetada
   }
   if (value === undefined && entry?.operation.kind !== "delete") committed();
   const schema = value?.schema ?? steps?.onlyRows?.schema;
-  return schema && { schema, definition, keyColumn: workingKeyOf(state, name) };
+  return schema && { schema, definition, keyColumn: keyColumnOf(state, name) };
 }
 
 /** @throws KhonsuError as `rowTypeOf` */

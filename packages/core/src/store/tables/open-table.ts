@@ -455,7 +455,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
 }
 
 /** The key by which the transaction, or else the last commit, has changed rows of the value. */
-export function workingKeyOf(state: TransactionState, name: string): string | undefined {
+export function keyColumnOf(state: TransactionState, name: string): string | undefined {
   for (let steps = stepsOf(state.entry(name)); steps !== undefined; steps = steps.previous) {
     if (steps.step instanceof RowBuffer) return steps.step.keyColumn;
     if ("change" in steps.step) break;

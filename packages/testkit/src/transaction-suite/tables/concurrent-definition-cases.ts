@@ -145,7 +145,9 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
     assert.deepEqual((await run(stores, (tx) => tx.read("items")))!.schema.names, ["id", "code"]);
   },
 
-  "TB-3: a null adds no column to a table that stays as it is, or is dropped meanwhile": async (stores) => {
+  "TB-3: a null adds no column, unless its row type declares a table that was dropped meanwhile": async (
+    stores,
+  ) => {
     // Both dictionaries have the same id.
     const columns = { id: new Int32(), kind: new Dictionary(new Utf8(), new Int32(), 0, true) };
     const Narrow = rowType(columns, { key: "id" });
@@ -168,7 +170,8 @@ export const CONCURRENT_DEFINITION_CASES: Cases = {
         };
         const options = { isolation: "repeatable-read", onConflict: "replace" } as const;
         await interleave(stores, { before, other, after: () => {}, options });
-        assert.deepEqual(await run(stores, (tx) => tx.table("items").get(2)), { id: 2, kind: "b" });
+        const expected = { id: 2, kind: "b", ...(other === drop && { size: null }) };
+        assert.deepEqual(await run(stores, (tx) => tx.table("items").get(2)), expected);
       }
   },
 

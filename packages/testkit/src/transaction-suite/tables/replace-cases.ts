@@ -18,7 +18,7 @@ interface Plan {
 
 const COLUMNS = { id: new Int32(), code: new Int32(), size: optional(new Int32()) };
 const Plain = rowType(COLUMNS, { key: "id" });
-const Indexed = rowType(COLUMNS, { key: "id", indexes: { byCode: { on: ["code"], unique: true } } });
+const Indexed = rowType(COLUMNS, { key: "id", indexes: { byCode: { on: ["code"] } } });
 const Sized = rowType({ ...COLUMNS, size: new Int32() }, { key: "id" });
 const Priced = rowType({ ...COLUMNS, price: optional(new Int32()) }, { key: "id" });
 

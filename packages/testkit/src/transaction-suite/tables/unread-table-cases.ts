@@ -67,8 +67,6 @@ export const UNREAD_TABLE_CASES: Cases = {
     await run(stores, (tx) => tx.delete("orders"));
     await run(stores, (tx) => {
       tx.write("orders", short(1));
-      const noted = { ...order(2), note: "call first" };
-      assert.throws(() => rowsOf(tx).upsert(noted), { code: "KHONSU_SCHEMA_MISMATCH" });
       assert.throws(() => tx.append("orders", whole(3)), { code: "KHONSU_SCHEMA_MISMATCH" });
     });
     assert.deepEqual(idsOf(await allOrders(stores)), [1]);
@@ -112,12 +110,11 @@ export const UNREAD_TABLE_CASES: Cases = {
     assert.deepEqual([attempts, idsOf(await allOrders(stores))], [1, [1, 2]]);
   },
 
-  "a handle without a row type uses the key of the transaction's last row write": async (stores) => {
+  "a handle without a row type uses the key that the transaction has declared": async (stores) => {
     await run(stores, (tx) => tx.delete("orders"));
-    await run(stores, (tx) => tx.table("orders", ByNumber).upsert(order(1)));
     const found = await run(stores, (tx) => {
-      rowsOf(tx).upsert(order(2));
-      return tx.table("orders").get(2);
+      tx.table("orders", ByNumber).upsert(order(2));
+      return tx.table("orders").get("n2");
     });
     assert.deepEqual({ ...found }, order(2));
   },

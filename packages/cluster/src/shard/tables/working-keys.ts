@@ -1,0 +1,58 @@
+/**
+ * TB-34: a table has a primary key exactly if it is declared. Clients before 0.6.0 also write rows by a plain
+ * column name into a table without a definition, which leaves it a _working key_. Such a key chooses the
+ * column of later upserts, but any write of the whole table loses it.
+ *
+ * Those clients and their log entries keep their verdicts. A current client marks its transactions with
+ * `declaresKeys`, and the shard refuses a marked write in two cases:
+ *
+ * - The table has a working key. The client turns it into a primary key, and runs the transaction again.
+ * - The write would leave a working key. The client remembered the table as declared, but it was dropped.
+ */
+import {
+  canBePrimaryKey,
+  definitionOfKey,
+  encodeDefinition,
+  isInferredKey,
+  ownKeyOf,
+} from "@khonsu/core/tables";
+
+import type { ShardTransaction, Write } from "../transaction.ts";
+import type { ShardValue } from "../values/shard-value.ts";
+import type { Versions } from "../versions.ts";
+
+/** The first table that a marked transaction may not write until it is declared. */
+export function tableToDeclare(
+  { declaresKeys, writes }: ShardTransaction,
+  versions: Versions,
+): string | undefined {
+  return declaresKeys === true
+    ? writes.find((write) => needsDeclaration(write, versions.newest(write.key)?.value))?.key
+    : undefined;
+}
+
+function needsDeclaration({ definition, operation }: Write, table: ShardValue | undefined): boolean {
+  if (table?.definition !== undefined || definition !== undefined) return false;
+  if (operation.kind === "delete" || operation.kind === "ensure") return false;
+  const hasWorkingKey = ownKeyOf(table) !== undefined;
+  if (operation.kind === "put") return hasWorkingKey;
+  if (operation.kind === "rows") return hasWorkingKey || !isInferredKey(operation.keyColumn);
+  const { steps } = operation;
+  if (steps[0]?.change !== undefined) return false;
+  const first = steps.find(({ change, keyColumn }) => (change ?? keyColumn) !== undefined);
+  return (
+    hasWorkingKey || (first !== undefined && first.change === undefined && !isInferredKey(first.keyColumn!))
+  );
+}
+
+/**
+ * The definition that a list of tables shows, and that a backup therefore stores. A working key counts as the
+ * primary key that the next write will make of it.
+ *
+ * @throws RowError if the value cannot be decoded
+ */
+export function listedDefinition(table: ShardValue): string | undefined {
+  const keyColumn = ownKeyOf(table);
+  if (table.definition !== undefined || keyColumn === undefined) return table.definition;
+  return canBePrimaryKey(table.peek(), keyColumn) ? encodeDefinition(definitionOfKey(keyColumn)) : undefined;
+}

@@ -1,0 +1,101 @@
+/** TB-34: what becomes of the working keys that releases before 0.6.0 have left in a cluster. */
+import { optional, rowType, type TransactionContext } from "@khonsu/core";
+import { internalsOf } from "@khonsu/core/tables";
+import { Int32, RecordBatch, Utf8, vectorFromArray } from "apache-arrow";
+import { expect, test } from "vitest";
+import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import type { ClusterSession } from "../../src/session/cluster-session.ts";
+import { LATEST_VERSION, ROWS_VERSION } from "../../src/shard/feature-versions.ts";
+
+type Body = (tx: TransactionContext) => unknown;
+
+const Item = rowType({ sku: new Utf8(), id: new Int32(), note: optional(new Utf8()) }, { key: "sku" });
+
+function items(rows: readonly (readonly [sku: string | null, id: number])[]): RecordBatch {
+  const column = (values: unknown[], type: Int32 | Utf8) => vectorFromArray(values, type).data[0]!;
+  return new RecordBatch({
+    sku: column(
+      rows.map(([sku]) => sku),
+      new Utf8(),
+    ),
+    id: column(
+      rows.map(([, id]) => id),
+      new Int32(),
+    ),
+    note: column(
+      rows.map(() => null),
+      new Utf8(),
+    ),
+  });
+}
+
+const many = items(Array.from({ length: 4100 }, (_, i) => [`many ${i}`, 10 + i] as const));
+
+/** A shard that stores no definitions gets the writes of 0.5.0, which leave a working key. */
+function afterUpgrade(rows: RecordBatch, check: (session: ClusterSession) => Promise<void>): Promise<void> {
+  let oldest = ROWS_VERSION;
+  const featureVersionOf = (node: number) => (node === 3 ? oldest : LATEST_VERSION);
+  return inCluster({ shards: 1, featureVersionOf }, async (cluster) => {
+    const { runtime } = cluster;
+    const before = cluster.node(1).session();
+    await runtime.settle(before.transact((tx) => tx.write("items", rows)));
+    await runtime.settle(before.transact((tx) => tx.table("items", Item).update("lamp", { note: "old" })));
+    oldest = LATEST_VERSION;
+    await runtime.settle(cluster.start(3));
+    await cluster.until(() => cluster.isServing(3));
+    await runtime.elapse(6000);
+    await runtime.settle(check(cluster.node(2).session()));
+    expect(cluster.problems).toEqual([]);
+  });
+}
+
+const skusOf = (session: ClusterSession) =>
+  session.transact(async (tx) =>
+    Array.from((await tx.read("items"))!, ({ sku }) => String(sku))
+      .filter((sku) => !sku.startsWith("many"))
+      .sort(),
+  );
+const listedKeyOf = (session: ClusterSession) =>
+  session.transact(async (tx) => {
+    const [table] = await internalsOf(tx).listTables!({ bytesMin: Number.POSITIVE_INFINITY });
+    return table?.definition?.key;
+  });
+
+test.each<[string, Body]>([
+  ["write", (tx) => tx.write("items", items([["lamp", 1]]))],
+  ["large upsert", (tx) => tx.upsert("items", many)],
+  ["append", (tx) => tx.append("items", items([["many", 9]]))],
+  ["change of a row", (tx) => tx.table("items", Item).update("lamp", { note: "new" })],
+])("a working key becomes the primary key with the next %s", (_, write) =>
+  afterUpgrade(items([["lamp", 1]]), async (session) => {
+    await session.transact(write);
+    await session.transact((tx) => tx.upsert("items", items([["desk", 1]])));
+    expect(await skusOf(session)).toEqual(["desk", "lamp"]);
+    const description = await session.transact((tx) => tx.describeTable("items"));
+    expect(description).toMatchObject({ key: ["sku"], isDeclared: true });
+  }),
+);
+
+test("a list of tables, from which a backup takes the definitions, has the key before any write", () =>
+  afterUpgrade(items([["lamp", 1]]), async (session) => {
+    await session.transact((tx) => tx.table("items", Item).get("lamp"));
+    expect(await listedKeyOf(session)).toEqual(["sku"]);
+  }));
+
+test("a working key with a null becomes no primary key, and its rows stay", () =>
+  afterUpgrade(
+    items([
+      ["lamp", 1],
+      [null, 2],
+    ]),
+    async (session) => {
+      await session.transact((tx) => tx.table("items", Item).get("lamp"));
+      expect(await listedKeyOf(session)).toBeUndefined();
+      await session.transact((tx) => tx.append("items", items([["lamp", 3]])));
+      expect(await skusOf(session)).toEqual(["lamp", "lamp", "null"]);
+      expect(await session.transact((tx) => tx.describeTable("items"))).toMatchObject({
+        key: [],
+        isDeclared: false,
+      });
+    },
+  ));
