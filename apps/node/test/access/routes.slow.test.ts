@@ -171,6 +171,8 @@ const tokens = join(directory.path, "tokens.json");
 const as = (token: string) => ({ authorization: `Bearer ${token}` });
 let guarded: KhonsuNode;
 let open: KhonsuNode;
+/** Like `open`, but without an app, so that pages and proxied callers are clients (CL-15). */
+let plain: KhonsuNode;
 
 function writeTokens(...names: readonly (keyof typeof TOKENS)[]): void {
   const all = names.map((name) => ({ name, token: TOKENS[name], readOnly: name === "reader" }));
@@ -199,14 +201,16 @@ async function start(cluster: string, port: number, settings: Partial<NodeConfig
 beforeAll(async () => {
   writeTokens("writer", "reader", "leaver");
   const users = { ...USERS, keyFile: writeUserKey(directory.path) };
-  const [first, second] = await freePorts(2);
-  [guarded, open] = await Promise.all([
+  const [first, second, third] = await freePorts(3);
+  const names = { allowedHosts: ["db.example"], browserOrigins: ["https://app.example"] };
+  [guarded, open, plain] = await Promise.all([
     start("guarded", first!, { tokens, pages: "clients", secret: "s".repeat(20), users }),
-    start("open", second!, { allowedHosts: ["db.example"], browserOrigins: ["https://app.example"] }),
+    start("open", second!, names),
+    start("plain", third!, { ...names, app: undefined }),
   ]);
 });
 afterAll(async () => {
-  await Promise.all([guarded, open].map((node) => node.stop({ force: true })));
+  await Promise.all([guarded, open, plain].map((node) => node.stop({ force: true })));
   directory[Symbol.dispose]();
 });
 
@@ -337,7 +341,9 @@ test("the app's WebSocket applies the rules of each token", async () => {
 test("a page of another site gets no WebSocket", async () => {
   const rebound = { host: "page.example", origin: "http://page.example" };
   for (const path of SOCKETS) {
-    expect(await upgrade(open, path, { origin: "https://app.example" })).toBe(101);
+    expect(await upgrade(path === SOCKET_PATH ? plain : open, path, { origin: "https://app.example" })).toBe(
+      101,
+    );
     expect(await upgrade(open, path, { origin: "https://page.example" })).toBe(403);
     expect(await upgrade(open, path, rebound)).toBe(403);
   }
@@ -403,7 +409,12 @@ test("a foreign host is rejected without an origin, except between nodes", () =>
 
 test.each([[{ host: "DB.example:443" }], [{ host: "service:50052" }], [{ origin: "https://app.example" }]])(
   "the node's own names and allowed origins are served: %j",
-  (headers) => tryAll({ node: open, headers: () => headers, expected: served }),
+  (headers) =>
+    tryAll({
+      node: plain,
+      headers: () => headers,
+      expected: (route) => (route.path.startsWith("/app/") ? undefined : served(route)),
+    }),
 );
 
 test("a client with a token is served under any name", () =>
