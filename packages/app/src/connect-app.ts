@@ -1,5 +1,5 @@
 /** Calls the app of a cluster over a WebSocket, from a browser or from Node. */
-import { systemRuntime } from "@khonsu/core/platform";
+import { refuseUnknownOptions, systemRuntime } from "@khonsu/core/platform";
 import { type Api, type AppType, apiOf } from "./api.ts";
 import { AppClient } from "./connection/app-client.ts";
 import { HandshakeCheck } from "./connection/handshake-check.ts";
@@ -44,6 +44,7 @@ export type ConnectedApp<A extends AppType> = Api<A> & {
  * @throws CallError `KHONSU_INVALID_OPTION`. The methods reject with an `AppError` or a `CallError`.
  */
 export function connectApp<A extends AppType>(options: ConnectAppOptions): ConnectedApp<A> {
+  refuseUnknownOptions("connectApp", options, ["addresses", "token", "timeoutMs", "webSocket"]);
   const { token, timeoutMs = 30_000, webSocket = (url) => new WebSocket(url) } = options;
   if (options.addresses.length === 0) throw invalid("there are no addresses");
   if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be positive: ${timeoutMs}`);

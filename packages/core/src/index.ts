@@ -100,7 +100,7 @@ export { Transaction } from "./store/transaction.ts";
 export type { AlterOptions, DefineOptions, TableOptions } from "./table/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-policy.ts";
-export type { TransactionOptions, TransactOptions } from "./transaction/options.ts";
+export type { Consistency, TransactionOptions, TransactOptions } from "./transaction/options.ts";
 export type { ConflictResolver, WriteConflict } from "./transaction/resolver.ts";
 export type {
   IndexContext,

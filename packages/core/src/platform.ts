@@ -3,5 +3,7 @@
  * point imports into a page's first download, so this one must not import Arrow. It may change in any
  * release.
  */
+
 export { systemRuntime } from "./runtime.ts";
+export { refuseUnknownOptions } from "./unknown-options.ts";
 export { isDate, isFloat32Array, isRecordBatch, isTable, isUint8Array } from "./value-kinds.ts";

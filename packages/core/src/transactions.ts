@@ -21,10 +21,16 @@ export { TransactionHandle } from "./store/transaction-handle.ts";
 export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
 export {
+  checkBeginOptions,
   checkExpectation,
   checkIsolation,
+  checkLoadOptions,
+  checkMergeOptions,
+  checkTableOptions,
+  checkWriteOptions,
   DEFAULT_POLICY,
   mergePolicy,
+  onlyReads,
   type ScanPlan,
   scanPlan,
   type UpsertPolicy,

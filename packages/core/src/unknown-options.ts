@@ -1,12 +1,24 @@
-/** Reports misspelled options. Methods that ignored them in a release only warn, for compatibility. */
+/** Refuses misspelled options. Ignoring one would silently drop a guarantee, such as that of `ifVersion`. */
 import { KhonsuError } from "./errors.ts";
 
-/** @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options */
-export function refuseUnknownOptions(method: string, options: unknown, known: readonly string[]): void {
+/**
+ * An option whose value is undefined counts as absent.
+ *
+ * @param internal further options that only Khonsu's packages pass, and that the message leaves out
+ * @throws KhonsuError `KHONSU_INVALID_OPTION` unless `options` is an object with only known options
+ */
+export function refuseUnknownOptions(
+  method: string,
+  options: unknown,
+  known: readonly string[],
+  internal?: readonly string[],
+): void {
   if (!isOptions(options, known)) throw refusal(`${method} takes an object of options`, known);
-  for (const name in options)
-    if (!isAmong(name, known) && Object.hasOwn(options, name))
+  for (const name in options) {
+    if (isAmong(name, known) || !Object.hasOwn(options, name) || internal?.includes(name)) continue;
+    if ((options as Record<string, unknown>)[name] !== undefined)
       throw refusal(`${method} has no option ${JSON.stringify(name)}`, known);
+  }
 }
 
 /** V8 inlines this loop, but not `includes`, whose call costs a tenth of the lookup of a row. */
@@ -32,18 +44,4 @@ export function isOptions(value: unknown, known: readonly string[]): value is ob
   return (
     prototype === null || Object.getPrototypeOf(prototype) === null || known.some((name) => name in value)
   );
-}
-
-const warned = new Set<string>();
-/** Option names may come from a program's input, so the set is bounded. */
-const WARNINGS_MAX = 100;
-
-/** Warns once per method and option. */
-export function warnOfUnknownOptions(method: string, options: object, known: readonly string[]): void {
-  for (const name in options) {
-    if (known.includes(name) || warned.size >= WARNINGS_MAX) continue;
-    const message = `Khonsu: ${method} ignores the unknown option ${JSON.stringify(name)}`;
-    if (!warned.has(message)) console.warn(`${message}. Its options are ${known.join(", ")}.`);
-    warned.add(message);
-  }
 }

@@ -1,6 +1,6 @@
 /** What the row API and scans do with common mistakes, at compile time and at run time. */
 import { Decimal, Int32, Int64, Utf8 } from "apache-arrow";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import {
   date,
   type KeyedTable,
@@ -180,7 +180,7 @@ test("a decimal with more digits than its column is refused, and a stored one ca
   });
 });
 
-test("a scan refuses unknown bounds, and only warns of other options beside a bound", () =>
+test("a scan refuses unknown bounds, and other unknown options beside a bound", () =>
   withTickets((_, tx) => {
     const scan = (options: object) => [...(tx.scan(options) as Iterable<unknown>)];
     for (const options of [
@@ -189,9 +189,7 @@ test("a scan refuses unknown bounds, and only warns of other options beside a bo
       { from: "a", lt: "b" },
     ])
       expect(() => scan(options)).toThrow(expect.objectContaining({ code: "KHONSU_INVALID_RANGE" }));
-    using warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-    expect(scan({ prefix: "t", label: "report" })).toHaveLength(1);
-    expect(warn).toHaveBeenCalledOnce();
+    expect(() => scan({ prefix: "t", label: "report" })).toThrow('scan has no option "label"');
   }));
 
 test("a watch refuses unknown bounds instead of following every key", async () => {

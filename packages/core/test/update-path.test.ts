@@ -29,6 +29,7 @@ test("the source files that one row update passes through", () => {
       "store/tables/embedded-tables.ts",
       "store/tables/open-table.ts",
       "store/transaction.ts",
+      "transaction/options.ts",
       "transaction/transact.ts",
       "transaction/transaction-state.ts",
     ],
@@ -40,7 +41,6 @@ test("the source files that one row update passes through", () => {
       "partition-key.ts",
       "row-codec/own-row-type.ts",
       "store/tables/embedded-partitions.ts",
-      "transaction/options.ts",
     ],
   });
 });

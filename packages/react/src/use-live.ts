@@ -1,5 +1,6 @@
 /** The hook that renders the results of a live query. */
 import type { LiveStore } from "@khonsu/core";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 import { type LiveState, LiveSubscription, LOADING } from "./live-subscription.ts";
 
@@ -29,6 +30,7 @@ export function useLive<T, R>(
   deps: readonly unknown[] = [],
   options: UseLiveOptions = {},
 ): LiveState<R> {
+  refuseUnknownOptions("useLive", options, ["interval", "keepPrevious"]);
   const { interval, keepPrevious = false } = options;
   const rendered = useRef<{ readonly db: typeof db; readonly data: R | undefined }>(undefined);
   // Rendering has no side effects: the query starts when React subscribes.

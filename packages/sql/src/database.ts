@@ -1,5 +1,7 @@
 /** SQL over a store. */
+
 import type { IsolationLevel } from "@khonsu/core";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { EngineHost, type EngineOptions } from "./query/engine-host.ts";
 import { SqlSession } from "./session.ts";
 import { SqlError } from "./sql-error.ts";
@@ -31,11 +33,14 @@ export class SqlDatabase implements AsyncDisposable {
 
   constructor(store: SqlStore, options: EngineOptions = {}) {
     this.#store = store;
+    refuseUnknownOptions("SqlDatabase", options, ["memoryBytes", "threads"]);
     this.#host = new EngineHost(options);
     abandoned.register(store, this.#host);
   }
 
-  openSession({ isolation, keepsTimeUnits = false }: SessionOptions = {}): SqlSession {
+  openSession(options: SessionOptions = {}): SqlSession {
+    refuseUnknownOptions("openSession", options, ["isolation", "keepsTimeUnits"]);
+    const { isolation, keepsTimeUnits = false } = options;
     if (isolation !== undefined && !LEVELS.includes(isolation))
       throw new SqlError("KHONSU_SQL_INVALID", `The isolation is ${LEVELS.join(", ")}: ${isolation}`);
     return new SqlSession(

@@ -3,6 +3,7 @@
 import type { LiveOptions, TransactionContext } from "@khonsu/core";
 import { Field, Int64, makeData, type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
 import { memoize, uncheckedBatch } from "@khonsu/core/internal";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { cellsOfRow } from "@khonsu/core/tables";
 import { SqlDatabase } from "./database.ts";
 import { DirectResult } from "./direct/direct-result.ts";
@@ -24,6 +25,8 @@ export interface StatementOptions extends SqlOptions {
 }
 
 /** One for each store, so that tables are loaded into the engine once. */
+const STATEMENT_OPTIONS = ["tx", "signal"];
+
 const sessions = new WeakMap<SqlStore, SqlSession>();
 
 function sessionOf(store: SqlStore): SqlSession {
@@ -50,6 +53,7 @@ export async function sql(
   parameters?: Parameters,
   options: StatementOptions = {},
 ): Promise<Table> {
+  refuseUnknownOptions("sql", options, STATEMENT_OPTIONS);
   const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
   return rows === undefined ? countTable(changed) : tableOf(rows);
 }
@@ -71,6 +75,7 @@ export async function sqlRows<R extends object = Record<string, unknown>>(
   parameters?: Parameters,
   options: StatementOptions = {},
 ): Promise<R[]> {
+  refuseUnknownOptions("sqlRows", options, STATEMENT_OPTIONS);
   const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
   if (rows === undefined) return [{ count: BigInt(changed) } as R];
   const read = rowReaderOf(rows.schema);
@@ -93,6 +98,7 @@ export async function* live(
   parameters?: Parameters,
   options: SqlOptions & LiveOptions = {},
 ): AsyncGenerator<Table, void, undefined> {
+  refuseUnknownOptions("live", options, ["signal", "interval", "onConnectionChange"]);
   const { signal, interval, onConnectionChange } = options;
   const statement = await sessionOf(store).prepare(text, { signal });
   if (statement.kind === "change")

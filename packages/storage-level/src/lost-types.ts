@@ -4,7 +4,7 @@
  */
 
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { columnsWithLostTypes } from "@khonsu/core/internal";
+import { columnsWithLostTypes, typeText } from "@khonsu/core/internal";
 import { layoutOf, ownSchema } from "@khonsu/core/values";
 import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { corrupt, quoted } from "./failures.ts";
@@ -41,7 +41,9 @@ export class KeySchemas implements SchemaMessages {
       const bytes = numRows * stride * values.BYTES_PER_ELEMENT;
       // A buffer is padded to a multiple of 8 bytes.
       if (values.byteLength === Math.ceil(bytes / 8) * 8) continue;
-      throw corrupt(`column ${quoted(schema.fields[i]!.name)} of key ${quoted(this.#key)} is not ${type}`);
+      throw corrupt(
+        `column ${quoted(schema.fields[i]!.name)} of key ${quoted(this.#key)} is not ${typeText(type)}`,
+      );
     }
   }
 

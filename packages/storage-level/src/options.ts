@@ -1,6 +1,7 @@
 /** The options of `LevelStorage`, which are the same in Node and in browsers. */
 import { KhonsuError, type LoadProgress } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 
 export interface LevelStorageOptions {
   /** The directory of the database, or its name in a browser. It is created if it does not exist. */
@@ -49,9 +50,12 @@ export const RESERVE_BYTES = 64 * 2 ** 20;
 /** On a small disk, at most this fraction is reserved. */
 export const RESERVE_SHARE = 1 / 4;
 
+const OPTIONS = ["location", "sync", "reserveBytes", "ifLocked", "signal", "onProgress", "salvage"];
+
 /** @throws KhonsuError `KHONSU_INVALID_OPTION` */
 export function settingsOf(options: string | LevelStorageOptions): LevelStorageOptions {
   const settings = typeof options === "string" ? { location: options } : options;
+  refuseUnknownOptions("LevelStorage.open", settings, OPTIONS);
   const { ifLocked = "refuse" } = settings;
   if (ifLocked === "refuse" || ifLocked === "wait") return settings;
   throw new KhonsuError("KHONSU_INVALID_OPTION", `ifLocked must be "refuse" or "wait": ${String(ifLocked)}`);

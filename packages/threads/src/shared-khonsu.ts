@@ -1,6 +1,7 @@
 /** The class that applications open and join. All data methods are those of the embedded store. */
 import { Khonsu, KhonsuError, type OpenOptions } from "@khonsu/core";
-import { checkTransactOptions, loadStore, withUniformIndexTypes } from "@khonsu/core/replication";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
+import { checkLimits, loadStore, OPEN_OPTIONS, withUniformIndexTypes } from "@khonsu/core/replication";
 import { AbortScope } from "@khonsu/core/transactions";
 import { storeClosed } from "./errors.ts";
 import {
@@ -15,6 +16,9 @@ import { Membership } from "./log/membership.ts";
 import { SharedMemory } from "./log/shared-memory.ts";
 import { ThreadReplica } from "./replica/replica.ts";
 import { failureIn, publishingStorage, RemoteStorage } from "./replica/storages.ts";
+
+const SHARED_OPTIONS = [...OPEN_OPTIONS, "maxThreads", "logBytes", "maxLagBytes", "maxCommitBytes"];
+const JOIN_OPTIONS = [...OPEN_OPTIONS, "timeout", "signal"];
 
 export class SharedKhonsu extends Khonsu {
   /** Pass it to other threads, which call `SharedKhonsu.join` with it. */
@@ -37,6 +41,7 @@ export class SharedKhonsu extends Khonsu {
    * @throws KhonsuError as `Khonsu.open`.
    */
   static override async open(options: SharedOpenOptions = {}): Promise<SharedKhonsu> {
+    refuseUnknownOptions("open", options, SHARED_OPTIONS);
     const memory = new SharedMemory(layoutOf(options));
     const handle = handleOf(memory.buffer, memory.layout, options);
     const storage = options.storage && publishingStorage(withUniformIndexTypes(options.storage), memory);
@@ -62,7 +67,8 @@ export class SharedKhonsu extends Khonsu {
    */
   static async join(handle: SharedHandle, options: JoinOptions = {}): Promise<SharedKhonsu> {
     checkHandle(handle);
-    checkTransactOptions(options);
+    refuseUnknownOptions("join", options, JOIN_OPTIONS);
+    checkLimits(options);
     if ((options as OpenOptions).storage !== undefined) {
       throw new KhonsuError(
         "KHONSU_INVALID_OPTION",

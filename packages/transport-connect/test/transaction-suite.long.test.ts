@@ -19,7 +19,7 @@ for (const [kind, connect] of kinds) {
     let cluster: MemoryCluster;
     let clients: ClusterClient[];
     beforeAll(async () => {
-      cluster = await MemoryCluster.open({ nodes: 3, shards: 3 });
+      cluster = await MemoryCluster.open({ nodes: 3, shards: 3, delimiter: "/" });
       const [first, , third] = cluster.addresses;
       clients = [await connect(cluster, first!), await connect(cluster, third!)];
     });

@@ -24,7 +24,8 @@ export async function openEmbedded(
 export function clientOf(db: Khonsu): StoreClient {
   return {
     begin: (options) => db.begin(options),
-    transact: (body, options) => db.transact(body, options),
+    // The data of an embedded store has no age to report.
+    transact: (body, { onAge: _, ...options } = {}) => db.transact(body, options),
     watch: (options) => db.watch(options),
     [Symbol.asyncDispose]: () => db.close(),
   };

@@ -123,7 +123,7 @@ describe.for(STORES)("$name", ({ store, session, run, name }) => {
         expect([seen, counted]).toEqual([own, [{ n: all.length }]]);
       }
     };
-    const options = { isolation: "repeatable-read", retries: 0 } as const;
+    const options = { isolation: "repeatable-read" } as const;
     for (let i = 0; i < howMany(4, 30); i++)
       await Promise.all([1, 2, 3].map(() => store.transact(round, options).catch(ignoreConflict)));
   }, 120_000);

@@ -137,9 +137,7 @@ export class ClusterNode {
       clockOf: (shard) => this.#hosted.get(shard)?.replica.log.machine.clock,
       readLocally: (shard, at, read, epoch) => {
         const replica = at === undefined ? this.#ledHere(shard) : this.#hosted.get(shard)?.replica;
-        return this.#isClosed
-          ? undefined
-          : replica?.readLocally(at ?? replica.log.machine.clock, read, epoch);
+        return this.#isClosed ? undefined : replica?.readLocally(at, read, epoch);
       },
       locksOf: (shard) => this.#hosted.get(shard)?.replica.locks,
       predictLocally: (id) =>

@@ -60,6 +60,8 @@ export interface LocalValue {
   readonly value: ShardValue;
   /** False if a prepared transaction may still change other rows of this version. */
   readonly isFinal: boolean;
+  /** Only if the leader chose `at`: the keys that prepared transactions write, if they are few (TX-71). */
+  readonly preparedKeys: readonly string[] | undefined;
   /** False once the replica has given up this version or its keys, or has decided such a transaction. */
   isKept(): boolean;
 }

@@ -170,8 +170,13 @@ export class ShardReplica {
   }
 
   /** See `ShardAccess.readLocally`. */
-  readLocally(at: CommitTimestamp, read: RowsRead, epoch: number | undefined): LocalValue | undefined {
+  readLocally(
+    snapshot: CommitTimestamp | undefined,
+    read: RowsRead,
+    epoch: number | undefined,
+  ): LocalValue | undefined {
     const { log } = this.#options;
+    const at = snapshot ?? log.machine.clock;
     if (log.keyIndexes?.forReads([read], log.machine.versions, at) !== undefined) return undefined;
     const { machine } = log;
     const found = valueAt(machine, at, read, epoch);
@@ -184,7 +189,8 @@ export class ShardReplica {
       at >= machine.versions.gcThreshold &&
       machine.migration.state === state &&
       (writers.length === 0 || writers.every((id) => machine.preparedAs(id) !== undefined));
-    return { at, version, value, isFinal: writers.length === 0, isKept };
+    const preparedKeys = snapshot === undefined ? preparedKeysAt(machine, at, epoch) : undefined;
+    return { at, version, value, isFinal: writers.length === 0, preparedKeys, isKept };
   }
 
   /** See `ShardAccess.predictLocally`. */

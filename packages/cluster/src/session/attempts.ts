@@ -23,10 +23,7 @@ import type { ClusterTransactionOptions, SessionHost } from "./session-host.ts";
 import { certifySnapshot } from "./snapshots/certified-snapshot.ts";
 import type { TransactionStart } from "./snapshots/transaction-start.ts";
 
-/** The options of the embedded store without `deferrable`, which `consistency` replaces. */
-export interface ClusterTransactOptions
-  extends ClusterTransactionOptions,
-    Omit<TransactOptions, "deferrable"> {
+export interface ClusterTransactOptions extends ClusterTransactionOptions, TransactOptions {
   /** A result of `predictCommit`, which the first attempt reads and depends on (TX-70). @internal */
   readonly after?: Prediction | undefined;
   /** After this many milliseconds, an attempt begins without its advisory lock (AP-4). @internal */
@@ -91,6 +88,8 @@ export class ClusterAttempts
     this.#endsInOutage = !hasWaited && options.timeout === undefined;
     this.#begunAt = this.#bodyBegunAt = this.runtime.now();
     this.#isStrict = (options.consistency ?? "strict") === "strict";
+    if (this.#isStrict && options.deferrable === true)
+      return this.#beginDeferrable(options, hasWaited, abort);
     this.#mayYield = (options.maxRetries ?? MAX_RETRIES_DEFAULT) >= YIELDING_RETRIES_MIN;
     try {
       const next = nextAttempt(this.#history, this.#begunAt);
@@ -120,6 +119,17 @@ export class ClusterAttempts
     this.#start = this.#last.start;
     if (prediction !== undefined) this.#last.follow(prediction);
     return this.#last;
+  }
+
+  /** A snapshot that includes all earlier commits needs no validation, so the body runs once. */
+  async #beginDeferrable(
+    options: ClusterTransactOptions,
+    hasWaited: boolean,
+    abort: AbortScope | undefined,
+  ): Promise<ClusterState> {
+    const caughtUp = this.host.catchUp();
+    await (abort === undefined ? caughtUp : abort.race(caughtUp));
+    return this.begin({ ...options, consistency: "snapshot" }, hasWaited, abort);
   }
 
   async #beginCertified(

@@ -5,7 +5,7 @@
  */
 import type { BatchInput, LiveOptions, LiveQuery } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { live, transact } from "@khonsu/core/transactions";
+import { checkBeginOptions, live, transact } from "@khonsu/core/transactions";
 import { ClusterAttempts, type ClusterTransactOptions } from "./attempts.ts";
 import { ClusterTransaction } from "./cluster-transaction.ts";
 import { LiveAttempts } from "./live/live-attempts.ts";
@@ -92,6 +92,7 @@ export class ClusterSession {
    * @throws KhonsuError, ClusterError `KHONSU_INVALID_OPTION`.
    */
   begin(options: ClusterTransactionOptions = {}): ClusterTransaction {
+    checkBeginOptions(options);
     return new ClusterTransaction(this.#host.begin(options, false), 0);
   }
 

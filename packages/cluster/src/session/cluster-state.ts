@@ -1,5 +1,6 @@
 import type { TransactionId } from "@khonsu/2pc";
 import {
+  type Consistency,
   checkKey,
   type IsolationLevel,
   KhonsuError,
@@ -47,7 +48,7 @@ import type { Transact } from "./rules/ruled-upload.ts";
 import type { SeenTimes } from "./seen-times.ts";
 import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
-import { coversReads, type FreshSnapshot } from "./snapshots/fresh-snapshot.ts";
+import { coversReads, coversWrites, type FreshSnapshot } from "./snapshots/fresh-snapshot.ts";
 import { SnapshotLease } from "./snapshots/lease-renewal.ts";
 import { LocalStart } from "./snapshots/local-start.ts";
 import {
@@ -75,14 +76,6 @@ export interface CertifiedSnapshot {
   /** The key map to which `shards` refer. */
   readonly keys: KeyTable | undefined;
 }
-
-/**
- * The guarantee of a read-only transaction. "strict" shows every commit that ended before the transaction
- * began, and is validated after its last read. "snapshot" shows a consistent earlier state, no older than
- * anything the session has seen. Any replica can serve it, and it is never retried. "available" is a stale
- * read from the reachable replicas, without a quorum (`stale-snapshot.ts`).
- */
-export type Consistency = "strict" | "snapshot" | "available";
 
 /** The services that a transaction needs from its session. */
 export interface ClusterHost extends ScopedHost, HeapGuard, UploadHost {
@@ -195,6 +188,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #current: CurrentSnapshot | undefined = undefined;
   /** From the responses to its first reads. */
   #fresh: FreshSnapshot[] | undefined = undefined;
+  /** The state that it took from a leader in this process, without a read index. */
+  #unconfirmed: FreshSnapshot | undefined = undefined;
   #localStart: LocalStart | undefined = undefined;
   #openRequests = 0;
   #tables: TableReads | undefined = undefined;
@@ -585,17 +580,27 @@ export class ClusterState extends ScopedState<ClusterHost> {
   #adoptLocally(read: RowsRead): undefined {
     const { shards } = this.host;
     const keys = this.followKeys();
-    const { epoch, shard } = partOf(keys, (keys ?? shards.placement).shardOf(read.key), undefined);
+    const part = partOf(keys, (keys ?? shards.placement).shardOf(read.key), undefined);
+    const { epoch, shard } = part;
     const { kind, timestamp } = this.readTime();
     const local = shards.readLocally!(shard, kind === "exact" ? timestamp : undefined, read, epoch);
-    if (local !== undefined) this.adoptSnapshot(shard, local.at, [read]);
+    if (local === undefined || !this.adoptSnapshot(shard, local.at, [read])) return;
+    const { at, preparedKeys } = local;
+    if (preparedKeys !== undefined) this.#unconfirmed = { part, at, preparedKeys };
   }
 
-  /** Whether a read of the shard at this moment may spare the transaction its validation (TX-71). */
+  /**
+   * Whether a read at this moment should take a fresh snapshot (TX-71). Any transaction may turn out to write
+   * nothing. The mutations of an app do without, because a read index would delay their whole batch.
+   */
+  get #wantsFresh(): boolean {
+    const isStrict = this.consistency === "strict" && this.isolation === "serializable";
+    return isStrict && this.snapshot === undefined && (this.isReadOnly || this.confinement === undefined);
+  }
+
+  /** Like `#wantsFresh`, if the shard is also known to serve such a snapshot. */
   #mayBeFresh(shard: number): boolean {
-    const isStrictReader =
-      this.isReadOnly && this.consistency === "strict" && this.isolation === "serializable";
-    if (!isStrictReader || this.snapshot !== undefined) return false;
+    if (!this.#wantsFresh) return false;
     // Later transactions gain by the response.
     void probeVersion(this.host, shard, PREPARED_KEYS_VERSION);
     return reportedFeatures(this.host.shards, shard).preparedKeys;
@@ -603,10 +608,31 @@ export class ClusterState extends ScopedState<ClusterHost> {
 
   /** TX-71: whether all that it has read was the newest at one moment after it began. */
   get isWithinFresh(): boolean {
-    const keys = this.followKeys();
-    return (
-      this.#fresh?.some((each) => each.at === this.snapshot && coversReads(each, this.reads, keys)) === true
-    );
+    return this.#fresh?.some((each) => this.#isWithin(each)) === true;
+  }
+
+  /**
+   * Like `isWithinFresh`, for a snapshot that was taken without a read index. Its shard has to confirm that
+   * the snapshot lacks no commit from before the transaction.
+   */
+  async confirmFresh(): Promise<boolean> {
+    const taken = this.#unconfirmed;
+    if (taken === undefined || !this.#isWithin(taken)) return false;
+    if (!reportedFeatures(this.host.shards, taken.part.shard).preparedKeys) return false;
+    await this.current.fetchLimit(taken.part);
+    return this.start.isIncluded(taken.part, taken.at) && this.#isWithin(taken);
+  }
+
+  #isWithin(fresh: FreshSnapshot): boolean {
+    return fresh.at === this.snapshot && coversReads(fresh, this.reads, this.followKeys());
+  }
+
+  /**
+   * TX-60: the timestamp of a fresh snapshot of the shard, above which every commit of the written keys is
+   * concurrent with this transaction.
+   */
+  freshLimit(part: Part): CommitTimestamp | undefined {
+    return this.#fresh?.find((each) => coversWrites(each, part, this.writes))?.at;
   }
 
   /** See `ShardAccess.readLocally`. The caller records what it reads. */
@@ -765,10 +791,15 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const ahead = this.#follows?.hasHeld === true ? undefined : this.#follows;
     const response =
       ahead === undefined ? this.host.shards.ask(shard, request) : this.#callAfter(ahead, shard, request);
+    return this.waitFor(shard, this.#track(response));
+  }
+
+  /** The transaction counts as waiting for the store until the response arrives. */
+  #track<T>(response: Promise<T>): Promise<T> {
     const onEnd = () => this.#openRequests--;
     this.#openRequests++;
     response.then(onEnd, onEnd);
-    return this.waitFor(shard, response);
+    return response;
   }
 
   /** A response of a shard passes through here, so that the transaction can act on a silent one. */
@@ -824,12 +855,14 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** One request to a shard. Unlike `fetch`, it does not compare the response with the snapshot. */
   async read(part: Part, request: ReadRequest, time: ReadTime, check?: ReadCheck): Promise<ReadResponse> {
     const { epoch, shard } = part;
-    const namesPrepared = check === undefined && this.#mayBeFresh(shard);
+    const isFirst = this.reads.requests++ === 0;
+    const wantsFresh = check === undefined && this.#wantsFresh;
+    const probe = wantsFresh ? probeVersion(this.host, shard, PREPARED_KEYS_VERSION) : undefined;
+    // Otherwise the first transaction of each client would be validated.
+    if (probe !== undefined) await this.#track(probe);
+    const namesPrepared = wantsFresh && reportedFeatures(this.host.shards, shard).preparedKeys;
     const isFresh =
-      namesPrepared ||
-      check !== undefined ||
-      (this.isReadOnly && this.consistency === "strict" && this.reads.requests === 0);
-    this.reads.requests++;
+      namesPrepared || check !== undefined || (this.isReadOnly && this.consistency === "strict" && isFirst);
     const sent = { kind: "read", time, isFresh, request, epoch } as const;
     const served = await this.request(
       shard,

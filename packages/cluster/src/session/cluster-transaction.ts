@@ -54,7 +54,17 @@ import {
   type Wait,
   wantedOf,
 } from "@khonsu/core/tables";
-import { mergePolicy, rowPolicy, scanPlan, TransactionHandle, upsertPolicy } from "@khonsu/core/transactions";
+import {
+  checkLoadOptions,
+  checkMergeOptions,
+  checkTableOptions,
+  checkWriteOptions,
+  mergePolicy,
+  rowPolicy,
+  scanPlan,
+  TransactionHandle,
+  upsertPolicy,
+} from "@khonsu/core/transactions";
 import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
 import type { Prediction } from "../ports/shard-access.ts";
 import type { RowsRead } from "../shard/transaction.ts";
@@ -281,6 +291,7 @@ export class ClusterTransaction
    */
   write(key: string, batch: BatchInput, options?: WriteOptions): void {
     this.#checkWritable(key);
+    checkWriteOptions("write", options);
     return this.#put(key, toRecordBatch(batch), options);
   }
 
@@ -294,6 +305,7 @@ export class ClusterTransaction
    */
   delete(key: string, options?: WriteOptions): void {
     this.#checkWritable(key);
+    checkWriteOptions("delete", options);
     return this.#put(key, undefined, options);
   }
 
@@ -307,6 +319,7 @@ export class ClusterTransaction
    */
   append(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
+    checkMergeOptions("append", options);
     const policy = mergePolicy(this.#state.policy, options);
     return queueRows(this.#state, key, toRecordBatch(rows), policy) as undefined;
   }
@@ -322,6 +335,7 @@ export class ClusterTransaction
    */
   upsert(key: string, rows: BatchInput, options?: MergeOptions): void {
     this.#checkWritable(key);
+    checkMergeOptions("upsert", options);
     const policy = upsertPolicy(this.#state.policy, options);
     return queueRows(this.#state, key, toRecordBatch(rows), policy, policy.keyColumn) as undefined;
   }
@@ -341,6 +355,7 @@ export class ClusterTransaction
   load(upload: Upload, options: LoadOptions = {}): void {
     const { key, batch, sent } = upload;
     const state = this.#state;
+    checkLoadOptions(options);
     if (sent?.sender.isEnded === true) throw uploadLost(false);
     if (sent === undefined) return loadRows(this, key, batch, options) as undefined;
     this.#checkWritable(key, options.isRestore);
@@ -496,6 +511,7 @@ export class ClusterTransaction
   ): ClusterTable<Row, string, unknown> {
     this.#state.checkUsable(this.#scope);
     checkTableKey(key);
+    checkTableOptions(options);
     const own = type && ownRowType(type);
     return new ClusterTable(this.#state, this.#scope, key, own, rowPolicy(this.#state.policy, options));
   }
@@ -699,9 +715,9 @@ export class ClusterTransaction
    * @example
    * ```ts
    * await client.transact(async (tx) => {
-   *   const report = await buildReport(tx);
+   *   tx.write("summary", await summarize(tx));
    *   await tx.validate();
-   *   tx.write("report", report);
+   *   tx.write("report", await buildReport(tx));
    * });
    * ```
    * @throws ClusterError `KHONSU_SERIALIZATION_FAILURE`: roll back, and run the transaction again

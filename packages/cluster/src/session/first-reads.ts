@@ -51,9 +51,8 @@ export class FirstReads {
       if (this.#keepsAll) this.#newest = Math.max(this.#newest, earliestOf(response));
       return response;
     } finally {
-      // A reader that keeps the timestamp of a fresh response is not outdated by later versions.
-      const newest = this.#freshShards?.size === 1 ? 0 : this.#newest;
-      if (--this.#pending === 0) this.#settle(snapshotOf(this.#times, newest));
+      if (--this.#pending === 0)
+        this.#settle(snapshotOf(this.#times, this.#newest, this.#freshShards?.size === 1));
     }
   }
 }
@@ -61,12 +60,20 @@ export class FirstReads {
 /**
  * The snapshot is not below a version that was found, because the read of that key would be outdated from the
  * start.
+ *
+ * @param isFresh whether all responses are fresh snapshots of one shard. Only the timestamp of one of them
+ *   spares a reader its validation (TX-71).
  */
-function snapshotOf(times: readonly CommitTimestamp[], newest: number): CommitTimestamp | undefined {
+function snapshotOf(
+  times: readonly CommitTimestamp[],
+  newest: number,
+  isFresh: boolean,
+): CommitTimestamp | undefined {
   if (times.length === 0) return undefined;
   const least = times.reduce((a: number, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
   const most = times.reduce((a: number, b) => Math.max(a, b), 0);
-  return (most - least <= SPREAD_MAX ? Math.max(least, newest) : most) as CommitTimestamp;
+  if (most - least > SPREAD_MAX || (isFresh && newest > least)) return most as CommitTimestamp;
+  return Math.max(least, newest) as CommitTimestamp;
 }
 
 /** Whether the shard would give the same response at `snapshot`. */

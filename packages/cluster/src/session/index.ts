@@ -7,10 +7,10 @@
  * commits.
  */
 
+export type { Consistency } from "@khonsu/core";
 export type { LoadOptions } from "@khonsu/core/tables";
 export type { ClusterTransactOptions } from "./attempts.ts";
 export { ClusterSession } from "./cluster-session.ts";
-export type { Consistency } from "./cluster-state.ts";
 export { type ClusterIndex, ClusterTable } from "./cluster-table.ts";
 export { ClusterTransaction } from "./cluster-transaction.ts";
 export type { SessionPosition } from "./seen-times.ts";

@@ -13,14 +13,20 @@ import {
   TransactionRules,
   TransactionSequences,
 } from "@khonsu/core/tables";
-import { type AbortScope, checkIsolation, DEFAULT_POLICY, mergePolicy } from "@khonsu/core/transactions";
+import {
+  type AbortScope,
+  checkIsolation,
+  DEFAULT_POLICY,
+  mergePolicy,
+  onlyReads,
+} from "@khonsu/core/transactions";
 import { ClusterError } from "../errors.ts";
 import type { MemoryEstimate, ReadTime } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
 import { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
 import { ESTIMATED_BYTES_MIN } from "../replica/memory-estimate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
-import { type ClusterHost, ClusterState, type Consistency } from "./cluster-state.ts";
+import { type ClusterHost, ClusterState } from "./cluster-state.ts";
 import { CommitAttempt, type HeldLocks } from "./commit/commit-attempt.ts";
 import { commitWrites } from "./commit/commit-writes.ts";
 import { commitReadOnly } from "./commit/validate-reads.ts";
@@ -61,20 +67,6 @@ export interface ClusterSessionOptions {
 
 export interface ClusterTransactionOptions extends TransactionOptions {
   /**
-   * "snapshot" is read-only. It shows a serializable state that includes everything the session has seen. Any
-   * replica can serve it, and it is never retried.
-   *
-   * "available" is a read-only stale read. It shows the data of the reachable replicas, even without a
-   * quorum: each commit entirely or not at all, and nothing older than the session has seen.
-   * `ClusterTransaction.age` reports how old it may be. Default: "strict".
-   */
-  readonly consistency?: Consistency | undefined;
-  /**
-   * With `consistency: "available"`: the reads fail with `KHONSU_DATA_TOO_OLD` if the data may be older than
-   * this, in milliseconds. Default: no limit.
-   */
-  readonly maxAge?: number | undefined;
-  /**
    * With `consistency: "available"`: keys and ranges are read from the newest state of each shard, even if
    * that splits commits (TX-47). @internal
    */
@@ -83,7 +75,6 @@ export interface ClusterTransactionOptions extends TransactionOptions {
 
 /** How old a snapshot may be when a transaction with `consistency: "snapshot"` takes it, in milliseconds. */
 const SNAPSHOT_AGE_MS = 1000;
-const CONSISTENCIES: readonly Consistency[] = ["strict", "snapshot", "available"];
 
 /** What the earlier attempts of the same `transact` have shown to be necessary. */
 export interface AttemptOptions {
@@ -159,9 +150,8 @@ export class SessionHost implements ClusterHost {
     isManaged: boolean,
     attempt: AttemptOptions = FIRST,
   ): ClusterState {
-    const { isolation = "serializable", consistency = "strict", readOnly = false, maxAge } = options;
+    const { isolation = "serializable", consistency = "strict", maxAge } = options;
     checkIsolation(isolation);
-    checkConsistency(consistency, options);
     const isSnapshot = consistency === "snapshot";
     const beforeStart = this.clock.before(SNAPSHOT_AGE_MS);
     return new ClusterState(this, {
@@ -170,7 +160,7 @@ export class SessionHost implements ClusterHost {
       consistency,
       maxAgeMs: maxAge,
       isRescue: options.isRescue === true,
-      isReadOnly: readOnly || consistency !== "strict",
+      isReadOnly: onlyReads(options),
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,
       since: isSnapshot || attempt.needsRecentSnapshot ? beforeStart : BEFORE_ANY,
@@ -270,27 +260,4 @@ function isUnknownOutcome(error: unknown): boolean {
     error instanceof ClusterError &&
     (error.code === "KHONSU_IN_DOUBT" || error.code === "KHONSU_OUTCOME_EXPIRED")
   );
-}
-
-function checkConsistency(consistency: unknown, options: ClusterTransactionOptions): void {
-  const { isolation, maxAge, readOnly } = options;
-  if (!CONSISTENCIES.includes(consistency as Consistency)) {
-    throw invalid(`consistency must be ${CONSISTENCIES.join(" or ")}: ${String(consistency)}`);
-  }
-  if (maxAge !== undefined && (consistency !== "available" || !(maxAge >= 0))) {
-    throw invalid(
-      `maxAge must be a number of milliseconds and needs consistency "available": ${String(maxAge)}`,
-    );
-  }
-  const isFitting = (isolation === undefined || isolation === "serializable") && readOnly !== false;
-  if (consistency === "strict" || isFitting) return;
-  throw invalid(
-    consistency === "snapshot"
-      ? "A snapshot is read-only and serializable: it allows neither another isolation level nor writes"
-      : 'consistency "available" only reads: it takes neither an isolation nor writes',
-  );
-}
-
-function invalid(message: string): ClusterError {
-  return new ClusterError("KHONSU_INVALID_OPTION", message);
 }

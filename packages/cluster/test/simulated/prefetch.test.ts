@@ -45,7 +45,11 @@ function withClient(run: (client: Client) => Promise<void>, options = {}) {
     const ask = async (shard: number, request: ShardRequest) => {
       const response = await router.ask(shard, request);
       if (request.kind === "read")
-        requests.push(request.isFresh ? "lease" : `read of ${request.request.rows?.length ?? "a key"}`);
+        requests.push(
+          request.isFresh && !request.namesPrepared
+            ? "lease"
+            : `read of ${request.request.rows?.length ?? "a key"}`,
+        );
       if (request.kind === "claim" && request.request.rows.length > 0) requests.push("claim");
       if (request.kind === "turn" && response.kind === "turn" && response.isGranted) {
         requests.push(request.request.prefetch === undefined ? "lock" : "lock with rows");

@@ -2,6 +2,7 @@
  * Combines several batches of one schema into one contiguous batch. Their schema objects may differ in
  * dictionary ids and in the names of list items. The result has the schema object of the first batch.
  */
+
 import type { RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { batchOf, type Model } from "./batch-like.ts";
@@ -16,6 +17,7 @@ import { gatherColumns } from "./gather.ts";
 import type { RowRange } from "./ranges.ts";
 import { wholeRanges } from "./ranges.ts";
 import { ownBatch } from "./retype.ts";
+import { schemaText } from "./type-text.ts";
 
 export type { Model };
 
@@ -34,7 +36,7 @@ export function concatBatches(batches: readonly RecordBatch[]): RecordBatch {
   if (!hasDictionaries(schema) || haveSameIndexTypes(schema, combined.schema)) return combined;
   throw new KhonsuError(
     "KHONSU_UNSUPPORTED_TYPE",
-    `Cannot combine dictionaries: their values do not fit ${schema}; they need ${combined.schema}`,
+    `Cannot combine dictionaries: their values do not fit ${schemaText(schema, true)}; they need ${schemaText(combined.schema, true)}`,
   );
 }
 

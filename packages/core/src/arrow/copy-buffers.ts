@@ -2,12 +2,14 @@
  * Copies the kinds of buffers that occur in several layouts. These are fixed-width rows, offsets, which are
  * shifted to where their bytes or children now begin, and views, whose bytes move into one buffer.
  */
+
 import { BinaryView, type Data, type DataType } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { isBitSet } from "./bitmap.ts";
 import { asBytes } from "./build-data.ts";
 import { hasLargeOffsets, VIEW_BYTES } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows } from "./ranges.ts";
+import { typeText } from "./type-text.ts";
 
 /** The largest 32-bit offset. */
 export const OFFSET_MAX = 2 ** 31 - 1;
@@ -69,7 +71,7 @@ export function copyOffsets(
     if (begin < 0 || size < 0) {
       throw new KhonsuError(
         "KHONSU_INVALID_BATCH",
-        `Cannot read ${type}: its offsets decrease from ${begin} by ${-size}`,
+        `Cannot read ${typeText(type)}: its offsets decrease from ${begin} by ${-size}`,
       );
     }
     pushRange(children, source, begin, size);
@@ -87,7 +89,7 @@ export function assertAddressable(type: DataType, total: number): void {
   if (total <= OFFSET_MAX) return;
   throw new KhonsuError(
     "KHONSU_UNSUPPORTED_TYPE",
-    `Cannot hold ${total} bytes or items in one column of ${type}: its 32-bit offsets address ${OFFSET_MAX}`,
+    `Cannot hold ${total} bytes or items in one column of ${typeText(type)}: its 32-bit offsets address ${OFFSET_MAX}`,
   );
 }
 
@@ -156,7 +158,7 @@ export function copyViews(
       if (buffer === undefined || from < 0 || from + size > buffer.length) {
         throw new KhonsuError(
           "KHONSU_INVALID_BATCH",
-          `Cannot read a view of ${type}: it points outside its buffers`,
+          `Cannot read a view of ${typeText(type)}: it points outside its buffers`,
         );
       }
       bytes.set(buffer.subarray(from, from + size), used);

@@ -11,6 +11,7 @@ import { layoutOf } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { bytesAt } from "./read-column.ts";
 import { shortText } from "./short-text.ts";
+import { typeText } from "./type-text.ts";
 
 /**
  * Integers are numbers where they are safe, bigints otherwise; bytes are strings of one character per byte.
@@ -70,7 +71,7 @@ function valueReader(data: Data): KeyReader {
       return (row) => keys[Number(data.values[row])] ?? null;
     }
     default:
-      throw new Error(`No equality for ${data.type}`);
+      throw new Error(`No equality for ${typeText(data.type)}`);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Makes a column whose rows are all null, for any type. */
+
 import { Data, type DataType, type Dictionary, type Field, type Union, Vector } from "apache-arrow";
 import { KhonsuError } from "../errors.ts";
 import { newBitmap } from "./bitmap.ts";
@@ -6,6 +7,7 @@ import { newArray } from "./build-data.ts";
 import { OFFSET_MAX } from "./copy-buffers.ts";
 import { childTypes, hasLargeOffsets, layoutOf, strideOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
+import { typeText } from "./type-text.ts";
 
 /** @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` if the type is too wide, or is a malformed union */
 export function nullColumn(type: DataType, length: number): Data {
@@ -65,5 +67,8 @@ function nullBytes(type: DataType): number {
 }
 
 function unsupported(type: DataType, why: string): KhonsuError {
-  return new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot make nulls of the type ${type}: ${why}`);
+  return new KhonsuError(
+    "KHONSU_UNSUPPORTED_TYPE",
+    `Cannot make nulls of the type ${typeText(type)}: ${why}`,
+  );
 }

@@ -6,12 +6,14 @@
  * - A batch of another copy of apache-arrow becomes one of this copy. Its classes fail this copy's
  *   `instanceof`, and the IPC writer would write nothing for it, without an error.
  */
+
 import { Data, type DataType, type Dictionary, type RecordBatch, type Schema, Vector } from "apache-arrow";
 import { isKhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
 import { batchOf } from "./batch-like.ts";
 import { invalid } from "./checks/check-batch.ts";
 import { childTypes, layoutOf } from "./layout.ts";
+import { typeText } from "./type-text.ts";
 
 /**
  * The rows of the batch under `schema`, which they must fit: the batch itself if its types are those of the
@@ -54,7 +56,7 @@ export function ownBatch(batch: RecordBatch): RecordBatch {
 function checkArrays(data: Data, type: DataType): void {
   const [found, needed] = [data.values?.BYTES_PER_ELEMENT, type.ArrayType?.BYTES_PER_ELEMENT];
   if (layoutOf(type) === "fixed" && data.length > 0 && found !== undefined && found !== needed)
-    throw invalid(`its ${type} is not laid out as in apache-arrow 21 or newer`);
+    throw invalid(`its ${typeText(type)} is not laid out as in apache-arrow 21 or newer`);
   for (const part of data.dictionary?.data ?? []) checkArrays(part, (type as Dictionary).dictionary);
   for (const [i, child] of childTypes(type).entries())
     if (data.children[i] !== undefined) checkArrays(data.children[i], child);

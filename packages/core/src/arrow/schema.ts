@@ -25,6 +25,7 @@ import {
 import { KhonsuError } from "../errors.ts";
 import { childFields, childTypes } from "./layout.ts";
 import { memoize } from "./memoize.ts";
+import { typeText } from "./type-text.ts";
 
 /**
  * Checks that rows of the schema `incoming` can be added to a value of the schema `committed`. A non-nullable
@@ -78,7 +79,7 @@ const sharedSchemas = new Map<string, Schema>();
  * loaded has its own schema object, but tables of one shape must share the code that is compiled for it.
  */
 export const sharedSchemaOf: (schema: Schema) => Schema = memoize((schema) => {
-  const fields = schema.fields.map(describe).join();
+  const fields = JSON.stringify(schema.fields.map(shapeOf));
   const known = sharedSchemas.get(fields);
   if (known !== undefined) return known;
   if (sharedSchemas.size === SHARED_SCHEMAS_MAX) sharedSchemas.clear();
@@ -102,21 +103,19 @@ function assertFits(committed: Schema, incoming: Schema, key: string, anyIndices
 
 function describe(field: Field | undefined): string {
   if (field === undefined) return "absent";
-  return `${JSON.stringify(field.name)}: ${describeType(field.type)}${field.nullable ? "" : " not null"}`;
+  return `${JSON.stringify(field.name)}: ${typeText(field.type, true)}${field.nullable ? "" : " not null"}`;
 }
 
-/**
- * apache-arrow's own description leaves out some of the compared properties, such as nullability and nested
- * names.
- */
-function describeType(type: DataType): string {
-  const attributes = attributesOf(type).map((attribute) => String(attribute));
-  const children = childFields(type).map(describe);
-  if (type.typeId === Type.Dictionary) {
-    children.push(describeType((type as Dictionary).indices), describeType((type as Dictionary).dictionary));
-  }
-  const inside = [...attributes, ...children].join(", ");
-  return inside === "" ? Type[type.typeId] : `${Type[type.typeId]}(${inside})`;
+/** All that is compared of a field, and the names of items. */
+function shapeOf({ name, nullable, type }: Field): unknown[] {
+  return [name, Boolean(nullable), shapeOfType(type)];
+}
+
+function shapeOfType(type: DataType): unknown[] {
+  const { dictionary, indices } = type as Dictionary;
+  const inner =
+    type.typeId === Type.Dictionary ? [indices, dictionary].map(shapeOfType) : childFields(type).map(shapeOf);
+  return [type.typeId, attributesOf(type), inner];
 }
 
 function fieldsFit(

@@ -6,6 +6,7 @@
 
 import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { fieldText } from "../arrow/type-text.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
@@ -128,7 +129,7 @@ export function checkCells({ types, schema }: RowStore, changes: readonly RowCha
     for (let i = 0; i < cells.length; i++) {
       const cell = cells[i];
       if (cell !== undefined && cell !== null && !types[i]!.accepts(cell))
-        throw new RangeError(`a change has a value that ${schema.fields[i]} cannot hold`);
+        throw new RangeError(`a change has a value that ${fieldText(schema.fields[i]!)} cannot hold`);
     }
   }
 }

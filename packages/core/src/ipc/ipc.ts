@@ -9,10 +9,12 @@
  *     stream | "KHSTREAM" | length of the stream, its low 32 bits | xxHash32 of the stream
  *     (little-endian)
  */
+
 import type { RecordBatch, Schema } from "apache-arrow";
 import { checkBatch } from "../arrow/checks/check-batch.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
+import { schemaText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { xxHash32 } from "./checksum.ts";
 import { readFlatStream, rememberStream, writeFlatStream } from "./flat-stream.ts";
@@ -56,9 +58,13 @@ function partsOfAnyStream(batches: readonly RecordBatch[]): Uint8Array[] {
     const isUniform = batches.every(({ schema }) => haveSameIndexTypes(batches[0]!.schema, schema));
     return streamParts(batchesForIpc(isUniform ? batches : [concatWidening(batches)]));
   } catch (cause) {
-    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot encode a batch of ${batches[0]?.schema}`, {
-      cause,
-    });
+    throw new KhonsuError(
+      "KHONSU_UNSUPPORTED_TYPE",
+      `Cannot encode a batch of ${batches[0] && schemaText(batches[0].schema)}`,
+      {
+        cause,
+      },
+    );
   }
 }
 

@@ -1,6 +1,8 @@
 /** Columns of `rowType` that get a value if a new row omits them. */
+
 import { DataType, Field, type Int, Int32, Schema, Utf8 } from "apache-arrow";
 import { integerOfWords } from "../arrow/read-column.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { isUint8Array } from "../value-kinds.ts";
 import {
@@ -70,7 +72,7 @@ function ruleValueOf(type: DataType, value: unknown): RuleValue {
     return `\\x${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
   if (Array.isArray(value)) return value.map((item) => ruleValueOf(type.children[0]!.type, item));
   if (!DataType.isStruct(type))
-    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `A column of ${type} cannot have a default`);
+    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `A column of ${typeText(type)} cannot have a default`);
   const fields = value as Record<string, unknown>;
   return Object.fromEntries(type.children.map(({ name, type }) => [name, ruleValueOf(type, fields[name])]));
 }

@@ -1,6 +1,8 @@
 /** How the rows of a table are divided among its partitions, as plain data. It is part of the definition. */
+
 import { DataType, type Schema } from "apache-arrow";
 import { holdsText } from "../arrow/text-types.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 
 /** The options that partition a table. */
@@ -100,7 +102,7 @@ export function checkPartitionColumns(
       throw invalid(`the primary key (${key.join(", ")}) must contain the partition column ${name}`);
     const values = DataType.isDictionary(field.type) ? field.type.dictionary : field.type;
     if (!DataType.isInt(values) && !holdsText(field)) {
-      const why = `the partition column ${name} must hold integers or text, not ${field.type}`;
+      const why = `the partition column ${name} must hold integers or text, not ${typeText(field.type)}`;
       throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot partition the table: ${why}`);
     }
     const index = indexes.find(({ on, unique }) => unique && !on.includes(column));

@@ -1,7 +1,9 @@
 /** Matches the columns of a row type with those of a table, by name (TB-3). */
+
 import type { Field, Schema } from "apache-arrow";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { positionsByName } from "../arrow/schema.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { type ColumnType, fromStored } from "./column-types.ts";
 import { haveSameValues } from "./recode.ts";
@@ -79,10 +81,10 @@ export class RowBinding {
 
 function checkColumn(field: Field, theirs: Field | undefined): void {
   if (theirs === undefined ? field.nullable : haveSameValues(theirs.type, field.type)) return;
-  const found = theirs === undefined ? "no such column" : String(theirs.type);
+  const found = theirs === undefined ? "no such column" : typeText(theirs.type, true);
   throw new KhonsuError(
     "KHONSU_SCHEMA_MISMATCH",
-    `Cannot use the column ${JSON.stringify(field.name)}: ${field.type} of the row type: the table has ${found}`,
+    `Cannot use the column ${JSON.stringify(field.name)}: ${typeText(field.type, true)} of the row type: the table has ${found}`,
   );
 }
 

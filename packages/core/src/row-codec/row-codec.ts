@@ -4,11 +4,13 @@
  * reading a value creates a vector. A batch of a few rows holds plain copies of them until its columns are
  * needed.
  */
+
 import { type Data, type Field, type RecordBatch, type Schema, Struct } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { assertChecked } from "../arrow/checks/check-batch.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { flatLayoutOf } from "../ipc/flat-schema.ts";
 import { checkDigits, decimalColumns } from "./decimal-digits.ts";
@@ -60,7 +62,7 @@ export class RowCodec<R extends object = Row> {
     const schema = ownSchema(given);
     const nested = schema.fields.find(({ type }) => flatLayoutOf(type) === undefined);
     if (nested !== undefined && new.target === RowCodec) {
-      const why = `${nested.type} is not flat; rowType supports every type`;
+      const why = `${typeText(nested.type)} is not flat; rowType supports every type`;
       throw new KhonsuError(
         "KHONSU_UNSUPPORTED_TYPE",
         `Cannot make rows with the column ${JSON.stringify(nested.name)}: ${why}`,

@@ -5,6 +5,7 @@
 
 import { type Data, DataType, type Schema } from "apache-arrow";
 import { memoize } from "../arrow/memoize.ts";
+import { schemaText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { COMPILED_FROM_ROWS, compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
@@ -90,7 +91,7 @@ export class RowFormat {
     if (!isSame) {
       throw new KhonsuError(
         "KHONSU_SCHEMA_MISMATCH",
-        `Cannot read rows of ${schema} as those of ${this.schema}`,
+        `Cannot read rows of ${schemaText(schema)} as those of ${schemaText(this.schema)}`,
       );
     }
     this.#lastSchema = schema;

@@ -3,8 +3,9 @@
 import { DataType, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
-import { refuseUnknownOptions, warnOfUnknownOptions } from "../unknown-options.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
 import {
   type Columns,
   type ColumnType,
@@ -114,7 +115,7 @@ export function rowType(
   columns: Columns,
   options: RowTypeOptions<string, string | readonly string[], string>,
 ): unknown {
-  warnOfUnknownOptions("rowType", options, [
+  refuseUnknownOptions("rowType", options, [
     "key",
     "indexes",
     "references",
@@ -402,7 +403,10 @@ function keyPosition({ fields }: Schema, column: string): number {
     throw new KhonsuError("KHONSU_INVALID_BATCH", `Cannot identify rows by ${name}: it may hold null`);
   }
   if (!isKeyType(field.type)) {
-    throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot identify rows by ${name}: ${field.type}`);
+    throw new KhonsuError(
+      "KHONSU_UNSUPPORTED_TYPE",
+      `Cannot identify rows by ${name}: ${typeText(field.type)}`,
+    );
   }
   return position;
 }
@@ -428,7 +432,7 @@ export function checkedIndex({ fields }: Schema, name: string, index: IndexOptio
     if (type === undefined)
       throw invalidOption(`Cannot make ${what}: there is no column ${JSON.stringify(column)}`);
     if (!isOrdered(type)) {
-      const message = `Cannot make ${what}: ${type} of the column ${JSON.stringify(column)} has no order`;
+      const message = `Cannot make ${what}: ${typeText(type)} of the column ${JSON.stringify(column)} has no order`;
       throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", message);
     }
   }

@@ -1,6 +1,8 @@
 /** Evaluates the condition of a check on the cells of a row, in the three-valued logic of SQL (TB-21). */
+
 import type { Field, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { typeText } from "../arrow/type-text.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import { comparableOf, type Measure, measureOf } from "../engine/cells/constants.ts";
@@ -124,5 +126,5 @@ function comparisonOf(left: Operand, right: Operand, refuse: Refuse): (a: KeyVal
 }
 
 function describe({ name, type }: Field): string {
-  return `the column ${JSON.stringify(name)} of ${type}`;
+  return `the column ${JSON.stringify(name)} of ${typeText(type)}`;
 }

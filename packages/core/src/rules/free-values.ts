@@ -5,6 +5,7 @@
  */
 
 import { each, type Flow, wait } from "../access/flow.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import type { Cells } from "../engine/cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
@@ -33,7 +34,7 @@ export function withinRange(table: RuledTable, filler: SequenceFiller, value: nu
   const what = `the sequence of the column ${JSON.stringify(filler.column)} of ${JSON.stringify(table.name)}`;
   throw new KhonsuError(
     "KHONSU_CONSTRAINT_VIOLATED",
-    `Cannot add the row: ${what} has left the range of ${type}`,
+    `Cannot add the row: ${what} has left the range of ${typeText(type)}`,
   );
 }
 

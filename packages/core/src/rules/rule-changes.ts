@@ -2,11 +2,13 @@
  * `defineTable` and `alterTable` on tables with rules (TB-26). The writer works out the new rules of each
  * table that is concerned, and its changes carry them whole. The caller undoes a change that fails.
  */
+
 import { DataType, type Field, Schema } from "apache-arrow";
 import { type Flow, wait } from "../access/flow.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import { withCount } from "../row-codec/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
@@ -266,7 +268,7 @@ function checkTypes(child: RuledTable, reference: Reference, parent: RuledTable)
     const { type } = child.schema.fields.find(({ name }) => name === column)!;
     const other = parent.schema.fields[positions[i]!]!.type;
     if (haveSameValues(type, other) || (DataType.isInt(type) && DataType.isInt(other))) continue;
-    const columns = `${JSON.stringify(column)} of ${type} with ${JSON.stringify(reference.to[i])} of ${other}`;
+    const columns = `${JSON.stringify(column)} of ${typeText(type)} with ${JSON.stringify(reference.to[i])} of ${typeText(other)}`;
     throw definitionRefusal(
       child.name,
       `the reference ${JSON.stringify(reference.name)} cannot compare ${columns}`,

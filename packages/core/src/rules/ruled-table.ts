@@ -1,6 +1,8 @@
 /** The rules of one table, bound to the positions and types of its columns. */
+
 import { DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
 import { sameSchema } from "../arrow/same-schema.ts";
+import { typeText } from "../arrow/type-text.ts";
 import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
 import { cellTypeOf } from "../engine/cells/cell-types.ts";
 import type { CellType } from "../engine/cells/flat-cells.ts";
@@ -362,7 +364,9 @@ export class RuledTable {
     const what = by.kind === "constant" ? JSON.stringify(by.value) : `of kind ${by.kind}`;
     const column = JSON.stringify(by.column);
     const why =
-      type === undefined ? `there is no column ${column}` : `the column ${column} of ${type} cannot hold it`;
+      type === undefined
+        ? `there is no column ${column}`
+        : `the column ${column} of ${typeText(type)} cannot hold it`;
     throw definitionRefusal(this.name, `a default ${what} is not possible, since ${why}`);
   }
 }

@@ -14,8 +14,13 @@ import type { StoredEntry } from "../storage/storage.ts";
 import { definitionOfKey } from "../table/definition.ts";
 import { storedDefinition } from "../table/stored-names.ts";
 import { resolveConflict } from "../transaction/conflict-resolution.ts";
-import { checkCount, checkIsolation, DEFAULT_POLICY, mergePolicy } from "../transaction/options.ts";
-import { checkTransactOptions } from "../transaction/transact.ts";
+import {
+  checkCount,
+  checkIsolation,
+  checkLimits,
+  DEFAULT_POLICY,
+  mergePolicy,
+} from "../transaction/options.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
 import { fromChunks } from "../values/stored-value.ts";
 import type { OpenOptions } from "./open-options.ts";
@@ -32,7 +37,7 @@ export interface LoadedStore {
  */
 export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   checkIsolation(options.isolation ?? "serializable");
-  checkTransactOptions(options);
+  checkLimits(options);
   mergePolicy(DEFAULT_POLICY, options);
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
   const { storage, onLoadProgress: onProgress } = options;

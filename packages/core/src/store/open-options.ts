@@ -36,6 +36,21 @@ export interface OpenOptions {
   readonly versionStore?: VersionStore<StoredValue> | undefined;
 }
 
+/** @internal */
+export const OPEN_OPTIONS: readonly (keyof OpenOptions)[] = [
+  "storage",
+  "isolation",
+  "onConflict",
+  "keyColumn",
+  "maxRetries",
+  "watchHistoryCommits",
+  "detectLeaks",
+  "onLeak",
+  "onLoadProgress",
+  "runtime",
+  "versionStore",
+];
+
 /** A transaction that was open when the garbage collector freed its handle. It has been rolled back. */
 export interface LeakReport {
   readonly transactionId: string;

@@ -22,14 +22,18 @@ import { keepDefinitions } from "../transaction/conflict-resolution.ts";
 import { Ending } from "../transaction/ending.ts";
 import { silence } from "../transaction/operation-queue.ts";
 import {
+  checkBeginOptions,
   checkIsolation,
   DEFAULT_POLICY,
   mergePolicy,
+  NO_OPTIONS,
+  onlyReads,
   type TransactionOptions,
   type TransactOptions,
 } from "../transaction/options.ts";
 import { type Conflict, transact } from "../transaction/transact.ts";
 import { type Manager, type TransactionHost, TransactionState } from "../transaction/transaction-state.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
 import type { Watch, WatchOptions } from "../watch/watcher.ts";
 import { addsData } from "./added-data.ts";
 import { historyLimitsOf } from "./commit-history.ts";
@@ -37,14 +41,12 @@ import { StoreContention } from "./contention.ts";
 import { type IndexBuild, indexBuildOf } from "./index-builds.ts";
 import { isDevelopment, LeakDetector } from "./leak-detector.ts";
 import { type LoadedStore, loadStore } from "./load-store.ts";
-import type { LeakReport, OpenOptions } from "./open-options.ts";
+import { type LeakReport, OPEN_OPTIONS, type OpenOptions } from "./open-options.ts";
 import { Publication } from "./publication.ts";
 import { CommitCounters, type Stats } from "./stats.ts";
 import { certifyRules, EmbeddedGuards } from "./tables/embedded-guards.ts";
 import { EmbeddedTables } from "./tables/embedded-tables.ts";
 import { Transaction } from "./transaction.ts";
-
-const NO_OPTIONS: TransactOptions = {};
 
 export class Khonsu implements AsyncDisposable {
   readonly #host: StoreHost;
@@ -69,6 +71,7 @@ export class Khonsu implements AsyncDisposable {
    *   `KHONSU_STORAGE_FAILED`.
    */
   static async open(options: OpenOptions = {}): Promise<Khonsu> {
+    refuseUnknownOptions("open", options, OPEN_OPTIONS);
     const storage = options.storage && withUniformIndexTypes(options.storage);
     const own = storage === options.storage ? options : { ...options, storage };
     return new Khonsu(new StoreHost(own, await loadStore(own)), own);
@@ -87,6 +90,7 @@ export class Khonsu implements AsyncDisposable {
    * @throws KhonsuError `KHONSU_INVALID_OPTION`, `KHONSU_STORE_CLOSED`, `KHONSU_STORAGE_FAILED`.
    */
   begin(options: TransactionOptions = NO_OPTIONS): Transaction {
+    if (options !== NO_OPTIONS) checkBeginOptions(options);
     return this.#manualHandle(this.#host.start(options, this.#host.admit(options), false, false));
   }
 
@@ -314,7 +318,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     isTracked: boolean,
   ): TransactionState {
     const level = options.isolation ?? this.#isolation;
-    const active = this.manager.transactions.begin(level, options.readOnly === true, isTracked);
+    const active = this.manager.transactions.begin(level, onlyReads(options), isTracked);
     if (!isManaged) this.noteAge(active);
     return this.stateOf(active, policy, isManaged);
   }
@@ -372,10 +376,6 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
     isTracked = false,
     isWanted: () => boolean = () => true,
   ): Promise<TransactionState> {
-    if ((options.isolation ?? "serializable") !== "serializable" || options.readOnly === false) {
-      const message = "Only a read-only serializable transaction can wait for a safe snapshot";
-      throw new KhonsuError("KHONSU_INVALID_OPTION", message);
-    }
     if (this.stopped !== undefined) throw this.stopped;
     const isWaiting = () => isWanted() && this.stopped === undefined;
     const active = await this.ending.race(this.manager.beginDeferrable(isTracked, isWaiting));

@@ -2,6 +2,7 @@
  * Converts incoming rows to the schema of a table (TB-3). Columns match by name, and a column fits if its
  * values fit, regardless of its nullable flag or encoding.
  */
+
 import { type Data, DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
@@ -10,6 +11,7 @@ import { gatherColumns } from "../arrow/gather.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { columnMismatch, doRowsFit } from "../arrow/schema.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { hasForbiddenNull, haveSameValues, recode } from "../row-codec/recode.ts";
 
@@ -75,7 +77,8 @@ export function conformColumn(field: Field, incoming: Field, column: Data, key: 
     throw columnMismatch(key, field, incoming);
   }
   const recoded = recode(column, field);
-  if (recoded === undefined) throw refusal(key, field, `its values would change as ${field.type}`);
+  if (recoded === undefined)
+    throw refusal(key, field, `its values would change as ${typeText(field.type, true)}`);
   if (hasForbiddenNull(recoded, field))
     throw refusal(key, field, "it is not nullable, and the rows have a null");
   return recoded;

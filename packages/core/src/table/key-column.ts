@@ -1,7 +1,9 @@
 /** Finds the key column of a schema, and builds the errors for missing, unsuitable or duplicate keys. */
+
 import { type Data, type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
 import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { layoutOf } from "../arrow/layout.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import {
   columnsOfKey,
@@ -33,7 +35,10 @@ export function keyColumnIndex(schema: Schema, keyColumn: string, key: string): 
   const where = `key column ${JSON.stringify(keyColumn)} of ${JSON.stringify(key)}`;
   if (column < 0) throw new KhonsuError("KHONSU_KEY_COLUMN_MISSING", `Cannot find the ${where}`);
   const { type } = schema.fields[column]!;
-  throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `Cannot compare the ${where}: ${type} has no equality`);
+  throw new KhonsuError(
+    "KHONSU_UNSUPPORTED_TYPE",
+    `Cannot compare the ${where}: ${typeText(type)} has no equality`,
+  );
 }
 
 function interned(positions: readonly number[]): readonly number[] {

@@ -1,4 +1,5 @@
 /** Changes of a table's definition, as data that a transaction records and every kind of store applies. */
+
 import { DataType, Dictionary, Field, type RecordBatch, Schema } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
@@ -6,6 +7,7 @@ import { checkSchema } from "../arrow/checks/check-batch.ts";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { withChildFields } from "../arrow/dictionaries/index-types.ts";
 import { positionsByName, storedName } from "../arrow/schema.ts";
+import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
 import {
@@ -393,7 +395,7 @@ function addedFields(table: TableFacts, schema: Schema, name: string): Field[] {
     if (present !== undefined && !haveSameValues(present.type, field.type))
       throw definitionRefusal(
         name,
-        `the type of ${JSON.stringify(field.name)} is ${present.type}, and cannot become ${field.type}`,
+        `the type of ${JSON.stringify(field.name)} is ${typeText(present.type, true)}, and cannot become ${typeText(field.type, true)}`,
       );
     return present === undefined;
   });

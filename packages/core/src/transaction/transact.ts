@@ -8,7 +8,7 @@ import { type ConflictDetail, KhonsuError } from "../errors.ts";
 import type { Runtime } from "../runtime.ts";
 import { AbortScope } from "./abort-scope.ts";
 import { Claimant, type ClaimScope, type Claims, CONFLICTS_BEFORE_CLAIM } from "./claims.ts";
-import { invalidOption, type TransactOptions } from "./options.ts";
+import { checkTransactOptions, NO_OPTIONS, type TransactOptions } from "./options.ts";
 import { RETRY, type ScopedState } from "./transaction-state.ts";
 
 /** The cause of a failed attempt that a retry may fix. */
@@ -92,19 +92,12 @@ export function transact<S extends ScopedState, T, O extends TransactOptions, R>
   options: O,
 ): Promise<R> {
   try {
-    checkTransactOptions(options);
+    if (options !== NO_OPTIONS) checkTransactOptions(options);
   } catch (error) {
     return Promise.reject(error);
   }
   if (options.signal === undefined && options.timeout === undefined) return runAtOnce(host, body, options);
   return runUntil(host, body, options);
-}
-
-export function checkTransactOptions({ maxRetries, timeout }: TransactOptions): void {
-  if (maxRetries !== undefined && !(maxRetries >= 0))
-    throw invalidOption("maxRetries", "a number from 0", maxRetries);
-  if (timeout !== undefined && !(timeout >= 0))
-    throw invalidOption("timeout", "milliseconds from 0", timeout);
 }
 
 /**

@@ -13,7 +13,7 @@ import {
 import { baselineRestorer, hasUncertainBaselines, lastReadOf, mayHaveSeenChange } from "./baselines.ts";
 import { altersWrite, type ConflictPolicy, type Entry, failOnConflict } from "./conflict-policy.ts";
 import { MergeOperation, OwnValue } from "./merge-operation.ts";
-import { checkExpectation, mergePolicy } from "./options.ts";
+import { mergePolicy } from "./options.ts";
 import { definingValue, noteRefusal, readCommitted, timestampOf } from "./reads.ts";
 import { versionAfterSteps } from "./step-versions.ts";
 import type { WriteOptions } from "./transaction-context.ts";
@@ -199,13 +199,13 @@ function wholeBaseline(
 
 /** Checks `ifVersion` or `ifAbsent` against the visible version. The commit checks the expectation again. */
 function expect(state: TransactionState, key: string, options: WriteOptions): Expectation | undefined {
-  checkExpectation(options);
   const { ifVersion, ifAbsent } = options;
   if (ifAbsent !== true && ifVersion === undefined) return undefined;
   // A program that catches the mismatch has not seen the value, so its baseline must not move (RW-11).
   const timestamp = timestampOf(state, readCommitted(state, key, true));
   const found = versionAfterSteps(state.writes, key, timestamp);
-  if (found !== ifVersion) throw versionMismatch(key, ifVersion, found);
+  // As in a shard, the version 0 stands for an absent key.
+  if (found !== (ifVersion || undefined)) throw versionMismatch(key, ifVersion, found);
   if (state.active.isReadCommitted) state.host.manager.reads.noteReadTime(state.active, key, false);
   return timestamp === undefined ? { kind: "absent" } : { kind: "version", timestamp };
 }

@@ -13,6 +13,7 @@ import type { KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import { isPartitionKey } from "../partition-key.ts";
+import { refuseUnknownOptions } from "../unknown-options.ts";
 import { toBatch } from "../values/stored-value.ts";
 import { type ChangedPart, changedPartOf, isWatched, withoutReplaced } from "./watched-keys.ts";
 
@@ -34,10 +35,32 @@ export type WatchOptions = KeySelection & {
   /**
    * How many commits the watch buffers for its consumer. Default: 1024; in `@khonsu/threads`, also up to
    * 262,144 more that arrive at once, and again whenever the consumer has caught up.
+   * A cluster needs no buffer.
    */
   readonly bufferCommits?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 };
+
+const WATCH_OPTIONS = ["key", "prefix", "from", "to", "fromTimestamp", "bufferCommits", "signal"];
+
+/**
+ * Returns the watched keys.
+ *
+ * @param more the options that only this kind of store has
+ * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`
+ * @internal
+ */
+export function checkWatchOptions(options: WatchOptions, more: readonly string[] = []): KeyRange {
+  const [range, known] = [toRange(options), [...WATCH_OPTIONS, ...more]];
+  refuseUnknownBounds(options, known);
+  refuseUnknownOptions("watch", options, known);
+  const { fromTimestamp = 0, bufferCommits = 1 } = options;
+  if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1)
+    throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits must be at least 1: ${bufferCommits}`);
+  if (!Number.isSafeInteger(fromTimestamp) || fromTimestamp < 0)
+    throw new KhonsuError("KHONSU_INVALID_OPTION", `fromTimestamp is a commit timestamp: ${fromTimestamp}`);
+  return range;
+}
 
 /** A commit's change to one key. */
 export interface Change extends ChangedPart {
@@ -70,6 +93,8 @@ export interface CommitEvent {
  * using`.
  */
 export interface Watch extends AsyncDisposable {
+  /** Resolves once the watch reports the later commits of all clients. That takes time in a cluster. */
+  readonly started: Promise<void>;
   /**
    * Waits for the next commit that changes a watched key.
    *
@@ -146,6 +171,7 @@ const BURST_COMMITS_MAX = 2 ** 18;
 
 /** One watch: it buffers the commits that have not been consumed yet, up to a limit. */
 export class Watcher implements Watch {
+  readonly started: Promise<void> = Promise.resolve();
   readonly #range: KeyRange;
   /** The watch delivers only commits after this one. */
   readonly #after: CommitTimestamp;
@@ -172,13 +198,8 @@ export class Watcher implements Watch {
    * @throws KhonsuError `KHONSU_INVALID_RANGE`, `KHONSU_INVALID_OPTION`
    */
   constructor(options: WatchOptions, after: CommitTimestamp, onEnd: () => void) {
-    this.#range = toRange(options);
-    refuseUnknownBounds(options, ["key", "prefix", "from", "to", "fromTimestamp", "bufferCommits", "signal"]);
+    this.#range = checkWatchOptions(options);
     const { fromTimestamp = after, bufferCommits = 1024, signal } = options;
-    if (!Number.isSafeInteger(bufferCommits) || bufferCommits < 1)
-      throw new KhonsuError("KHONSU_INVALID_OPTION", `bufferCommits must be at least 1: ${bufferCommits}`);
-    if (!Number.isSafeInteger(fromTimestamp) || fromTimestamp < 0)
-      throw new KhonsuError("KHONSU_INVALID_OPTION", `fromTimestamp is a commit timestamp: ${fromTimestamp}`);
     this.#after = fromTimestamp;
     this.#bufferCommits = bufferCommits;
     this.#limit = bufferCommits;

@@ -112,10 +112,10 @@ describe("compared properties other than types", () => {
     const committed = new Schema([a, new Field("t", new Timestamp(TimeUnit.SECOND, "UTC"), true)]);
     const incoming = new Schema([a, new Field("t", new Binary(), false)]);
     expect(() => assertSchemaFits(committed, incoming, "flights")).toThrow(
-      'Cannot add rows to "flights": column 1 is "t": Timestamp(0, UTC) and the rows have "t": Binary not null',
+      'Cannot add rows to "flights": column 1 is "t": timestamp[s, UTC] and the rows have "t": binary not null',
     );
     expect(() => assertSchemaFits(new Schema([a, b]), new Schema([a]), "k")).toThrow(
-      'column 1 is "b": Int(32, true) and the rows have absent',
+      'column 1 is "b": int32 and the rows have absent',
     );
   });
 });

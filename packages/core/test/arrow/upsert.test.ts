@@ -312,7 +312,7 @@ describe("errors of a key column", () => {
   test("rows of another schema are rejected", () => {
     const other = batchOfColumns([buildSliced(TYPE_CASES[1]!.make(), [], random, [])]);
     expect(codeOf(() => appendRows(rows(1), other, undefined, "k"))).toMatch(
-      /^KHONSU_SCHEMA_MISMATCH.*Int\(32, true\).*Bool/,
+      /^KHONSU_SCHEMA_MISMATCH.*int32.*bool/,
     );
   });
 });

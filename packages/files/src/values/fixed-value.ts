@@ -19,7 +19,7 @@ import {
   DataType as Types,
   vectorFromArray,
 } from "@khonsu/core/apache-arrow";
-import { canonicalUuid, setDecimal } from "@khonsu/core/internal";
+import { canonicalUuid, setDecimal, typeText } from "@khonsu/core/internal";
 import type { CellFormat } from "./cell-format.ts";
 import { parseDate, parseDuration, parseTime, parseTimestamp } from "./civil-time.ts";
 import { withCentury } from "./moment-text.ts";
@@ -102,7 +102,7 @@ function valuesOf(type: DataType, length: number, format: CellFormat): Values {
     case Type.FixedSizeBinary:
       return fixedBytes(type as FixedSizeBinary, length);
     default:
-      throw new ValueError(`cannot be given as text: the type is ${type}`);
+      throw new ValueError(`cannot be given as text: the type is ${typeText(type)}`);
   }
 }
 

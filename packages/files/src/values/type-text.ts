@@ -1,15 +1,13 @@
 /**
- * Converts Arrow types and schemas to text and back, with the names of pyarrow: `id: int64, at: timestamp[us,
- * UTC], tags: list<utf8> not null`. The text of intervals, unions and views can only be written, not parsed.
+ * Parses the text that core's `schemaText` writes: `id: int64, at: timestamp[us, UTC], tags: list<utf8> not
+ * null`. The text of intervals, unions and views cannot be parsed.
  */
 import {
   Binary,
   Bool,
-  DataType,
-  type Date_,
+  type DataType,
   DateDay,
   DateMillisecond,
-  type DateUnit,
   Decimal,
   Dictionary,
   Duration,
@@ -33,7 +31,6 @@ import {
   Time,
   Timestamp,
   TimeUnit,
-  Type,
   Uint8,
   Uint16,
   Uint32,
@@ -41,6 +38,8 @@ import {
   Utf8,
 } from "@khonsu/core/apache-arrow";
 import { FileError } from "../file-error.ts";
+
+export { schemaText, typeText } from "@khonsu/core/internal";
 
 const SIMPLE: Readonly<Record<string, () => DataType>> = {
   null: () => new Null(),
@@ -93,44 +92,6 @@ export function parseSchema(text: string): Schema {
     names.add(name);
   }
   return new Schema(fields);
-}
-
-export function schemaText({ fields }: Schema): string {
-  return fields.map(fieldText).join(", ");
-}
-
-export function typeText(type: DataType): string {
-  const unit = () => Object.keys(UNITS).find((name) => UNITS[name] === (type as Time).unit);
-  if (DataType.isTimestamp(type))
-    return `timestamp[${unit()}${type.timezone ? `, ${quoted(type.timezone)}` : ""}]`;
-  if (DataType.isTime(type)) return `time[${unit()}]`;
-  if (DataType.isDuration(type)) return `duration[${unit()}]`;
-  if (DataType.isDecimal(type)) return `decimal${sizeOf(type)}(${type.precision}, ${type.scale})`;
-  if (DataType.isDate(type)) return (type as Date_<Type.Date>).unit === (0 as DateUnit) ? "date32" : "date64";
-  if (DataType.isFixedSizeBinary(type)) return `fixed_size_binary(${type.byteWidth})`;
-  if (DataType.isList(type)) return `list<${typeText(type.valueType)}>`;
-  if (type.typeId === Type.LargeList)
-    return `large_list<${typeText((type.children as readonly Field[])[0]!.type)}>`;
-  if (DataType.isFixedSizeList(type)) return `fixed_size_list<${typeText(type.valueType)}>(${type.listSize})`;
-  if (DataType.isStruct(type)) return `struct<${type.children.map(fieldText).join(", ")}>`;
-  if (DataType.isMap(type)) return `map<${typeText(type.keyType)}, ${typeText(type.valueType)}>`;
-  if (DataType.isDictionary(type)) return `dictionary<${typeText(type.dictionary)}>`;
-  if (DataType.isUnion(type)) return `union<${type.children.map(fieldText).join(", ")}>`;
-  return String(type)
-    .toLowerCase()
-    .replace(/^large(?!_)/, "large_");
-}
-
-function sizeOf({ bitWidth }: Decimal): string {
-  return bitWidth === 128 ? "" : String(bitWidth);
-}
-
-function fieldText({ name, type, nullable }: Field): string {
-  return `${quoted(name)}: ${typeText(type)}${nullable ? "" : " not null"}`;
-}
-
-function quoted(name: string): string {
-  return /^[\w./+-]+$/.test(name) ? name : JSON.stringify(name);
 }
 
 /** Deeper types could exhaust the stack. */

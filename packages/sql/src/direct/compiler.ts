@@ -3,8 +3,10 @@
  * other. The constants of a run are converted once and before any row is read, because the engine reports
  * one that does not fit even if no row matches.
  */
+
 import { DataType, type Field, Precision, TimeUnit } from "@khonsu/core/apache-arrow";
 import type { Cell, CellRow } from "@khonsu/core/internal";
+import { typeText } from "@khonsu/core/internal";
 import { compareValues, type SortValue } from "@khonsu/core/tables";
 import {
   type Arithmetic,
@@ -305,7 +307,7 @@ function fieldOf(operands: readonly Operand[]): Field | undefined {
 }
 
 function hasType({ name, type }: Field): NeedsEngine {
-  return new NeedsEngine(`the column ${name} of the type ${type}`);
+  return new NeedsEngine(`the column ${name} of the type ${typeText(type)}`);
 }
 
 function hasArithmetic(type: DataType, operator: Arithmetic["operator"]): boolean {

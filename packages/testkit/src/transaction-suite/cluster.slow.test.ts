@@ -13,7 +13,7 @@ for (const nodes of someOf([3, 1], 2)) {
     transactionSuite({
       test,
       open: async () => {
-        const cluster = await TestCluster.open({ seed: 7, nodes, shards: 3 });
+        const cluster = await TestCluster.open({ seed: 7, nodes, shards: 3, delimiter: "/" });
         const session = (id: number) => cluster.node(id).session();
         return {
           first: session(1),

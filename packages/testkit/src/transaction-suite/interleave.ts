@@ -2,7 +2,6 @@
  * Runs two transactions in a fixed order of steps: the first stops in the middle, the second runs completely,
  * and the first continues.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { TransactionContext } from "@khonsu/core";
 import type { SuiteStores, SuiteTransactOptions } from "./store.ts";
 
@@ -29,18 +28,4 @@ export async function interleave(stores: SuiteStores, plan: Interleaving): Promi
     }, plan.options),
   );
   return attempts;
-}
-
-const RUNS_MAX = 5;
-
-/**
- * Runs a schedule with blind writes, and repeats it while its outcome is `serial`: that of the first
- * transaction after the other one, without a conflict. That outcome is correct in a cluster if a request was
- * slow (TX-60), but it does not show how a conflict is resolved. A store that always gives it still fails.
- */
-export async function repeatWhileSerial<T>(serial: T, schedule: () => Promise<T>): Promise<T> {
-  for (let runs = 1; ; runs++) {
-    const outcome = await schedule();
-    if (runs === RUNS_MAX || !isDeepStrictEqual(outcome, serial)) return outcome;
-  }
 }

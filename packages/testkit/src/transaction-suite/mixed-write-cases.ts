@@ -4,7 +4,7 @@ import { type IsolationLevel, list, optional, rowType, type TransactionContext }
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
 import { one } from "./batches.ts";
-import { interleave, repeatWhileSerial } from "./interleave.ts";
+import { interleave } from "./interleave.ts";
 import { type Case, type Cases, rejectsWith, run, setUp } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
@@ -92,18 +92,17 @@ export const MIXED_WRITE_CASES: Cases = {
       [writeAll, writeAll, readAll, false],
     ] as const) {
       const before = inOrder(
-        (tx) => tx.has("other"),
+        // A key in the shard of the table, whose later commits are then rivals (TX-60).
+        (tx) => tx.has("accounts/other"),
         first,
         (tx) => tx.savepoint("s"),
         later,
         read,
         (tx) => tx.rollbackTo("s"),
       );
-      const outcome = await repeatWhileSerial([1, 7], async () => {
-        await openDeclared(stores);
-        const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
-        return [attempts, (await allAccounts(stores))[0]!.n];
-      });
+      await openDeclared(stores);
+      const attempts = await interleave(stores, { before, other: inOrder(increment(1)), after: nothing });
+      const outcome = [attempts, (await allAccounts(stores))[0]!.n];
       assert.deepEqual(outcome, isReadBack ? [2, 7] : [1, 1], `${first}, ${later}`);
     }
   },

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { interleave, repeatWhileSerial } from "./interleave.ts";
+import { interleave } from "./interleave.ts";
 import { type Cases, rejectsWith } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
@@ -133,7 +133,7 @@ export const ROW_CASES: Cases = {
       return delays();
     };
     assert.deepEqual(await delaysWith("replace"), [8, 8, 0]);
-    assert.deepEqual(await repeatWhileSerial([8, 8, 0], () => delaysWith("ignore")), [6, 8, 0]);
+    assert.deepEqual(await delaysWith("ignore"), [6, 8, 0]);
   },
 
   "an upsert of a batch conflicts by its rows": async (stores) => {

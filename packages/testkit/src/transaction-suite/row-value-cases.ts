@@ -201,7 +201,7 @@ export const ROW_VALUE_CASES: Cases = {
     await openAccounts(stores);
     const Other = rowType({ id: new Int32(), n: new Utf8(), note: optional(new Utf8()) }, { key: "id" });
     const row = { id: 3, n: "much", note: null };
-    const mismatch = { code: "KHONSU_SCHEMA_MISMATCH", message: /"n": Utf8/ };
+    const mismatch = { code: "KHONSU_SCHEMA_MISMATCH", message: /"n": utf8/ };
     await assert.rejects(
       run(stores, (tx) => tx.table("accounts", Other).upsert(row)),
       mismatch,

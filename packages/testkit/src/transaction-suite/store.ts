@@ -1,23 +1,11 @@
 /** A store as the suite uses it: the common interface of an embedded store and a session of a cluster. */
-import type { ConflictResolution, IsolationLevel, OpenTransaction, TransactionContext } from "@khonsu/core";
+import type { Store, TransactionOptions, TransactOptions } from "@khonsu/core";
 
-export interface SuiteBeginOptions {
-  readonly isolation?: IsolationLevel;
-  readonly onConflict?: ConflictResolution;
-  readonly keyColumn?: string | null;
-  readonly readOnly?: boolean;
-}
+export type SuiteBeginOptions = TransactionOptions;
 
-export interface SuiteTransactOptions extends SuiteBeginOptions {
-  readonly maxRetries?: number;
-  readonly timeout?: number;
-  readonly signal?: AbortSignal;
-}
+export type SuiteTransactOptions = TransactOptions;
 
-export interface SuiteStore {
-  transact<R>(body: (tx: TransactionContext) => R | Promise<R>, options?: SuiteTransactOptions): Promise<R>;
-  begin(options?: SuiteBeginOptions): OpenTransaction;
-}
+export type SuiteStore = Pick<Store, "transact" | "begin" | "watch" | "live">;
 
 /** Two clients of one empty store. */
 export interface SuiteStores {

@@ -14,6 +14,7 @@ import { MANUAL_CASES } from "./manual-cases.ts";
 import { MISUSE_CASES } from "./misuse-cases.ts";
 import { MIXED_WRITE_CASES } from "./mixed-write-cases.ts";
 import { ORDER_CASES } from "./order-cases.ts";
+import { PORTABLE_CASES } from "./portable-cases.ts";
 import { READ_COMMITTED_CASES } from "./read-committed-cases.ts";
 import { ROW_CASES } from "./row-cases.ts";
 import { ROW_VALUE_CASES } from "./row-value-cases.ts";
@@ -48,6 +49,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...CASES,
     ...MANUAL_CASES,
     ...MISUSE_CASES,
+    ...PORTABLE_CASES,
     ...ENDING_CASES,
     ...READ_COMMITTED_CASES,
     ...ROW_CASES,

@@ -13,6 +13,7 @@ import {
 } from "@khonsu/cluster";
 import { AdvisoryLockTable, decodeKeyLayout, HybridClock, LiveKeyMap } from "@khonsu/cluster/internal";
 import { KhonsuError, type LiveOptions, type LiveQuery, type Runtime } from "@khonsu/core";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { TransportError } from "../errors.ts";
 import type { DescribeResponse } from "../gen/khonsu/client/v1/client_pb.ts";
 import type { OpenLink } from "./client-link.ts";
@@ -52,6 +53,18 @@ export interface ClientOptions {
   readonly patience?: Partial<RemoteTimeouts>;
   /** Default: the system runtime. */
   readonly runtime?: Runtime;
+}
+
+const CLIENT_OPTIONS = ["addresses", "waitForReady", "signal", "token", "connectMs", "timeouts", "runtime"];
+const TIMEOUTS = ["responseMs", "commitMs", "totalMs", "isFinal", "onSlow"];
+
+/**
+ * @param more the options that only this kind of client has
+ * @throws KhonsuError `KHONSU_INVALID_OPTION`
+ */
+export function checkClientOptions(options: ClientOptions, more: readonly string[]): void {
+  refuseUnknownOptions("connectCluster", options, [...CLIENT_OPTIONS, ...more], ["patience"]);
+  refuseUnknownOptions("timeouts", options.timeouts ?? {}, TIMEOUTS);
 }
 
 /** Opens links of one kind. They set the client's clock and may report the leaders of shards. */

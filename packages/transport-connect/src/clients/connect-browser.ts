@@ -7,7 +7,7 @@ import { createConnectTransport } from "@connectrpc/connect-web";
 import { systemRuntime } from "@khonsu/core";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { parseAddresses } from "./addresses.ts";
-import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
+import { type ClientOptions, ClusterClient, checkClientOptions, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
 import { ExchangeLink } from "./exchange-link.ts";
 import { explainingOrigin } from "./origin-check.ts";
@@ -26,6 +26,7 @@ export interface BrowserOptions extends ClientOptions {
  * `KHONSU_PERMISSION_DENIED` if the origin is not allowed
  */
 export async function connectCluster(options: BrowserOptions): Promise<ClusterClient> {
+  checkClientOptions(options, ["tls", "fetch"]);
   const { runtime = systemRuntime } = options;
   const { addresses, isEncrypted: tls } = parseAddresses(options.addresses, options.tls);
   return ClusterClient.connect({ ...options, addresses }, runtime, exchangeOpener({ ...options, tls }));

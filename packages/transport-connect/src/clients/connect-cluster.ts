@@ -5,13 +5,14 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { systemRuntime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { TransportError } from "../errors.ts";
 import { ClientService } from "../gen/khonsu/client/v1/client_pb.ts";
 import { ClientStream } from "../grpc/client-stream.ts";
 import { NodeFlushScheduler } from "../grpc/flush-scheduler.ts";
 import { assertUsable } from "../server/tls.ts";
 import { parseAddresses } from "./addresses.ts";
-import { type ClientOptions, ClusterClient, type LinkOpener } from "./cluster-client.ts";
+import { type ClientOptions, ClusterClient, checkClientOptions, type LinkOpener } from "./cluster-client.ts";
 import { authorizationOf, describeNode, withToken } from "./describe.ts";
 import { NodeTimeouts } from "./node-timeouts.ts";
 import { SESSION_PATH } from "./protocol.ts";
@@ -63,6 +64,8 @@ const WINDOW_BYTES = 1024 * 1024;
  *   `KHONSU_PROTOCOL_VERSION`; TransportError `KHONSU_INVALID_OPTION`
  */
 export async function connectCluster(options: ConnectOptions): Promise<ClusterClient> {
+  checkClientOptions(options, ["tls", "silenceMs"]);
+  if (typeof options.tls === "object") refuseUnknownOptions("tls", options.tls, ["ca", "certificate", "key"]);
   const { runtime = systemRuntime } = options;
   const { addresses, isEncrypted } = parseAddresses(options.addresses, options.tls && true);
   const tls = isEncrypted ? (options.tls ?? {}) : undefined;

@@ -77,7 +77,7 @@ export class Shell implements AsyncDisposable {
     this.split = lexer.splitStatements;
     this.#lexer = lexer;
     this.#database = database;
-    this.#session = database.openSession(flags);
+    this.#session = database.openSession({ isolation: flags.isolation });
     this.#flags = flags;
   }
 

@@ -15,11 +15,16 @@ export interface MeterEvents {
   readonly onValidation: (isValid: boolean) => void;
 }
 
+/** A writer whose snapshot is older than this many others stays counted as a reader. */
+const SNAPSHOTS_MAX = 1024;
+
 export class TransactionMeter {
   readonly #now: () => number;
   readonly #events: MeterEvents;
   #committed = 0;
   #readOnly = 0;
+  /** By timestamp: how many transactions have taken a fresh snapshot there, and have not written since. */
+  readonly #readers = new Map<number, number>();
   readonly #refused = new Map<string, number>();
   /** The same counts over the last minutes. */
   readonly traffic: RecentEvents;
@@ -35,6 +40,7 @@ export class TransactionMeter {
     return {
       commit: async (id, requests) => {
         const begun = this.#now();
+        this.#noteWriter(requests.values().next().value?.snapshot ?? 0);
         const result = await inner.commit(id, requests);
         this.#note(result, this.#now() - begun);
         return result;
@@ -54,7 +60,7 @@ export class TransactionMeter {
         const response = await inner.ask(shard, request, timeoutMs);
         if (request.kind === "validate") this.#noteValidation(response);
         // TX-71: such a reader normally ends without another word.
-        if (response.kind === "read" && response.prepared !== undefined) this.#readOnly++;
+        if (response.kind === "read" && response.prepared !== undefined) this.#noteReader(response.at);
         return response;
       },
     };
@@ -68,6 +74,20 @@ export class TransactionMeter {
       committedPerSecond: this.traffic.rate(),
       latencyMs: this.traffic.quantiles(),
     };
+  }
+
+  #noteReader(snapshot: number): void {
+    this.#readOnly++;
+    this.#readers.set(snapshot, (this.#readers.get(snapshot) ?? 0) + 1);
+    if (this.#readers.size > SNAPSHOTS_MAX) this.#readers.delete(this.#readers.keys().next().value!);
+  }
+
+  /** The first read of a writer looks like that of a reader, so its commit takes that count back. */
+  #noteWriter(snapshot: number): void {
+    const readers = this.#readers.get(snapshot) ?? 0;
+    if (readers === 0) return;
+    this.#readers.set(snapshot, readers - 1);
+    this.#readOnly--;
   }
 
   #note(result: CommitResult, milliseconds: number): void {

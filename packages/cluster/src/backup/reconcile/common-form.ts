@@ -1,6 +1,8 @@
 /** Works out the form that a table gets if its partitions come from different times (BK-7). */
+
 import { type Field, Schema } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
+import { typeText } from "@khonsu/core/internal";
 import {
   columnsOfCondition,
   haveSameValues,
@@ -68,7 +70,9 @@ function refuseConflicts(form: TableForm, common: DeclaredForm, nameOf: (name: s
   for (const { name, type } of form.schema.fields) {
     const other = common.schema.fields.find((field) => field.name === nameOf(name))?.type;
     if (other !== undefined && !haveSameValues(type, other))
-      throw new Irreconcilable(`the column ${JSON.stringify(name)} has the types ${type} and ${other}`);
+      throw new Irreconcilable(
+        `the column ${JSON.stringify(name)} has the types ${typeText(type, true)} and ${typeText(other, true)}`,
+      );
   }
 }
 

@@ -10,6 +10,7 @@ import { jittered, pause } from "../../time/pause.ts";
 import { shardTransactions } from "../shard-transactions.ts";
 import { withoutUncheckedResolutions } from "../snapshots/snapshot-baseline.ts";
 import { CommitUploads } from "../uploads/commit-uploads.ts";
+import { whenWatched } from "../watch/starting-watches.ts";
 import { awaitIndexes } from "./await-indexes.ts";
 import type { CommitAttempt } from "./commit-attempt.ts";
 import { refusalIn } from "./commit-errors.ts";
@@ -37,6 +38,8 @@ export async function commitWrites(attempt: CommitAttempt): Promise<Commitment> 
     attempt.isBlind = tx.snapshot === undefined;
     await validatePeeks(tx);
   }
+  const watched = whenWatched(tx.host.shards, tx.writes.entries);
+  if (watched !== undefined) await watched;
   for (;;) {
     let intended: Requests;
     try {

@@ -22,7 +22,8 @@ export async function commitReadOnly(tx: ClusterState): Promise<void> {
 export async function validateReads(tx: ClusterState, isReader = false): Promise<void> {
   if (tx.isolation !== "serializable") return;
   if (tx.reads.peeked !== undefined) await validatePeeks(tx);
-  if (!(isReader && (tx.isWithinFresh || isWithinCertified(tx)))) await validateSome(tx, (all) => all);
+  if (isReader && (tx.isWithinFresh || isWithinCertified(tx) || (await tx.confirmFresh()))) return;
+  await validateSome(tx, (all) => all);
 }
 
 export async function validatePeeks(tx: ClusterState): Promise<void> {

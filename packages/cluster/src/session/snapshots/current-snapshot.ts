@@ -129,7 +129,7 @@ export class CurrentSnapshot implements SnapshotReader {
     if (tx.isolation === "serializable") this.#unchecked.add(part.shard);
     this.#firstReads ??= new FirstReads(true);
     const first = this.#firstReads;
-    const response = await first.join(this.#read(part, request));
+    const response = await first.join(this.#read(part, request), part.shard);
     const snapshot = await first.snapshot;
     tx.snapshot ??= snapshot ?? response.at;
     return response;

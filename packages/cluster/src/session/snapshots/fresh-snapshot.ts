@@ -10,6 +10,9 @@
  *
  * Waiting for a prepared transaction would not do. The reader could see it, and miss a commit that had ended
  * before one of that transaction's predecessors began.
+ *
+ * A transaction need not declare that it only reads, so writers take such a snapshot too. It tells them which
+ * commits are their rivals: all later ones, except those of the prepared transactions (TX-60).
  */
 import { type CommitTimestamp, contains } from "@khonsu/core/isolation";
 import type { KeyTable } from "../../placement/placement.ts";
@@ -35,4 +38,14 @@ export function coversReads(
   const isRead = (key: string) =>
     tables.has(key) || reads.get(key) !== undefined || ranges.some((range) => contains(range, key));
   return !preparedKeys.some(isRead);
+}
+
+/** Whether no commit above the snapshot that changes a written key of `part` can have preceded its read. */
+export function coversWrites(
+  { part: { epoch, shard }, preparedKeys }: FreshSnapshot,
+  part: Part,
+  writes: { get(key: string): unknown },
+): boolean {
+  const isSamePart = shard === part.shard && (epoch ?? 0) === (part.epoch ?? 0);
+  return isSamePart && preparedKeys.every((key) => writes.get(key) === undefined);
 }

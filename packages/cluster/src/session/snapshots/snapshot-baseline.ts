@@ -60,6 +60,9 @@ async function limitOf(
   part: Part,
   refusal: Conflict,
 ): Promise<CommitTimestamp | undefined> {
+  // Unlike a limit that is requested now, this one does not depend on how long a request takes.
+  const fresh = tx.freshLimit(part);
+  if (fresh !== undefined) return fresh;
   if (await tx.current.knowsHistory(part.shard)) return tx.current.fetchLimit(part);
   // Such a shard counts every commit as an earlier one, which is too often wrong to fail a transaction for.
   const isLikelyEarlier = tx.isManaged || refusal.committedAt <= tx.beforeStart;
@@ -76,7 +79,8 @@ function partIn(tx: ClusterState, shard: number, { epoch }: ShardTransaction): P
 }
 
 function isChecked(tx: ClusterState, part: Part): boolean {
-  return tx.start.isIncluded(part, tx.snapshot!);
+  const snapshot = tx.snapshot!;
+  return tx.start.isIncluded(part, snapshot) || (tx.freshLimit(part) ?? Number.POSITIVE_INFINITY) <= snapshot;
 }
 
 function isBasedOnSnapshot({ baseline, operation }: Write): boolean {

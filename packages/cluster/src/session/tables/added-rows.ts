@@ -1,14 +1,22 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { fieldsNotIn, MergeOperation, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
+import {
+  fieldsNotIn,
+  keyMismatch,
+  MergeOperation,
+  type PendingRow,
+  ROW_WRITES_MAX,
+} from "@khonsu/core/internal";
 import {
   checkUniqueKeys,
+  columnsOfKey,
   doRowsFit,
   inferredKey,
   mergeRows,
   needsRules,
   ownKeyOf,
+  type TableMetadata,
   writeRows,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
@@ -35,31 +43,31 @@ export function queueRows(
     else state.tables.checking(key, () => addRows(state, key, batch, givenKey, policy));
   };
   const needsMetadata = (): boolean => dependsOnMetadata(state, key, batch, policy);
-  const isDefaultKey = givenKey !== undefined && !policy.isKeyColumnRequired;
-  if (!isDefaultKey || (state.operations.isIdle && !needsMetadata())) state.operations.write(add);
+  if (givenKey === undefined || (state.operations.isIdle && !needsMetadata())) state.operations.write(add);
   else void state.operations.modify(async () => needsMetadata() && state.tables.peek(key), add);
 }
 
 /**
- * Whether the client has to know the table's key for an upsert that names none. That costs a request, so the
- * shard chooses the key unless the client has to combine or check the rows.
+ * Whether the client has to know the table's key for an upsert. That costs a request, so the shard chooses
+ * and checks the key unless the client has to combine or refuse the rows.
  */
 function dependsOnMetadata(
   state: ClusterState,
   key: string,
   batch: RecordBatch,
-  { keyColumn, onConflict }: ConflictPolicy,
+  { isKeyColumnRequired, keyColumn, onConflict }: ConflictPolicy,
 ): boolean {
   if (state.tables.hasSeen(key)) return false;
   const former = state.writes.get(key);
-  if (former !== undefined && former.intent.kind !== "ensure") return former.ownsDefinition !== true;
+  if (former?.ownsDefinition === true && former.intent.kind !== "ensure") return false;
+  const isCombined = former !== undefined && former.intent.kind !== "ensure";
   // Later row writes may join these rows, so that `ignore` decides for each.
-  if (onConflict === "ignore") return true;
+  if (!isKeyColumnRequired && (isCombined || onConflict === "ignore")) return true;
   try {
     appendRows(undefined, batch, keyColumn, key);
     return false;
   } catch (error) {
-    // The default column is missing or has duplicates, which matters only if it is the key.
+    // The column is missing or has duplicates. The definition decides whether that matters, and its code.
     if (isKhonsuError(error)) return true;
     throw error;
   }
@@ -84,7 +92,7 @@ export function addRows(
     state.setWrite(key, { kind: "put", value, added: { rows: batch, keyColumn } }, policy);
     return;
   }
-  if (keyColumn !== undefined) checkUniqueKeys(batch, keyColumn, key, false);
+  if (keyColumn !== undefined) checkUpsert(key, batch, keyColumn, metadata);
   const isFew =
     batch.numRows > 0 && batch.numRows <= ROW_WRITES_MAX && typeof policy.onConflict !== "function";
   if (keyColumn !== undefined && isFew && (former?.kind !== "merge" || onlyRowsOf(former) !== undefined)) {
@@ -106,6 +114,19 @@ export function addRows(
   }
   const added = { rows: batch, keyColumn, isDefaultKey };
   state.setWrite(key, MergeOperation.adding(key, mergeOf(former), added, isDeclared, true), policy);
+}
+
+/** Makes the checks of the embedded store, in its order, so that a refusal has the same code. */
+function checkUpsert(
+  key: string,
+  batch: RecordBatch,
+  keyColumn: string,
+  metadata: TableMetadata | undefined,
+): void {
+  const definition = metadata?.definition;
+  if (definition !== undefined && metadata!.keyColumn !== keyColumn)
+    throw keyMismatch(key, definition.key, columnsOfKey(keyColumn));
+  checkUniqueKeys(batch, keyColumn, key, definition !== undefined);
 }
 
 function isDeletion(row: PendingRow | undefined): boolean {

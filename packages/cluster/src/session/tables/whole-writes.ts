@@ -1,10 +1,9 @@
 /** The writes of a transaction on a cluster that replace or delete the value of a key. */
 import type { WriteOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { checkCount } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { declaredTable, StepVersions, type TableDefinition, withDefinition } from "@khonsu/core/tables";
-import { checkExpectation, mergePolicy } from "@khonsu/core/transactions";
+import { mergePolicy } from "@khonsu/core/transactions";
 import type { StoredValue } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { ownValue } from "./own-metadata.ts";
@@ -13,7 +12,7 @@ import { ownValue } from "./own-metadata.ts";
 const CHECKED_ROWS_MAX = 16_384;
 
 /**
- * Checks the options, and returns the write to make.
+ * Returns the write to make.
  *
  * @param value undefined deletes the key
  */
@@ -23,11 +22,9 @@ export function putOf(
   value: StoredValue | undefined,
   options: WriteOptions | undefined,
 ): () => void {
-  if (options !== undefined) checkExpectation(options);
   const { ifVersion, ifAbsent } = options ?? {};
   const given = ifVersion ?? (ifAbsent === true ? 0 : undefined);
-  // The encoding would round any other number, or make an entry that cannot be decoded.
-  const expected = given === undefined ? given : (checkCount("ifVersion", Number(given)) as CommitTimestamp);
+  const expected = given === undefined ? given : (Number(given) as CommitTimestamp);
   const policy = mergePolicy(state.policy, options);
   return () => {
     if (value === undefined) state.host.known.declared.delete(key);

@@ -2,6 +2,7 @@
 
 import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
@@ -71,10 +72,12 @@ export async function uploadRows(
   host: UploadHost,
   key: string,
   batches: AsyncIterable<BatchInput> | Iterable<BatchInput>,
-  { signal, inlineBytes = 2 ** 22, mode, definition }: UploadOptions,
+  options: UploadOptions,
   transact: Transact,
 ): Promise<Upload> {
   checkKey(key);
+  refuseUnknownOptions("upload", options, ["signal", "inlineBytes", "mode"], ["definition"]);
+  const { signal, inlineBytes = 2 ** 22, mode, definition } = options;
   const waiting: RecordBatch[] = [];
   let sender: RowSender | undefined;
   let schema: Schema | undefined;

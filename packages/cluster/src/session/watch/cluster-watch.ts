@@ -3,12 +3,15 @@
  * independent. A transaction over two shards appears as two events with one timestamp, in either order.
  * Invariant: the watch still has to report every commit after its position, and none up to it.
  *
+ * A watch "from now on" asks each shard for its starting point, which takes a round trip or more. Commits of
+ * its own client wait for that (`starting-watches.ts`), so that it misses none of them.
+ *
  * A slow consumer needs no buffer. Each shard is polled again when its last response is consumed, and keeps
  * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
-import { type ChangedPart, type ChangedRows, type KeySelection, type Runtime, toRange } from "@khonsu/core";
+import type { ChangedPart, ChangedRows, Runtime, WatchOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { refuseUnknownBounds } from "@khonsu/core/internal";
+import { checkWatchOptions } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { changedPartOf, withoutReplaced } from "@khonsu/core/tables";
 import { toBatch } from "@khonsu/core/values";
@@ -18,6 +21,7 @@ import type { ChangedKey, ChangeSet } from "../../shard/changes.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
 import { partsOf } from "../parts.ts";
 import { type Changes, featuresFor, requestChanges, ShardWatch } from "./shard-watch.ts";
+import { WatchStarting } from "./starting-watches.ts";
 import {
   ALL_KEYS,
   type Cursor,
@@ -30,13 +34,7 @@ import {
 } from "./watch-position.ts";
 import { changedRows } from "./watched-tables.ts";
 
-export type ClusterWatchOptions = KeySelection &
-  WatchStart & {
-    readonly signal?: AbortSignal | undefined;
-  };
-
-/** `bufferCommits` has no effect here, but programs pass the same options to every kind of store. */
-const WATCH_OPTIONS = ["key", "prefix", "from", "to", "fromTimestamp", "resume", "bufferCommits", "signal"];
+export type ClusterWatchOptions = WatchOptions & WatchStart;
 
 export interface ClusterChange extends ChangedPart {
   readonly kind: "put" | "delete";
@@ -78,11 +76,13 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   #failure: { readonly error: unknown } | undefined;
   #isEnded = false;
   #wake = (): void => {};
+  /** Undefined if the options give the starting point. */
+  readonly #starting: WatchStarting | undefined;
   readonly #aborted: ReturnType<typeof whenAborted>;
   readonly #events: AsyncGenerator<ClusterCommitEvent, void, undefined>;
   /**
    * Resolves once the watch has a starting point in every shard. It reports every commit that begins
-   * afterwards. Rejects if the iteration would.
+   * afterwards, and those of its own client from its creation on. Rejects if the iteration would.
    */
   readonly started: Promise<void>;
 
@@ -92,13 +92,14 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
    */
   constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {
     this.#access = access;
-    this.#range = toRange(options);
-    refuseUnknownBounds(options, WATCH_OPTIONS);
+    this.#range = checkWatchOptions(options, ["resume"]);
     this.#runtime = runtime;
     this.#scope = scopeOf(access.placement, this.#range, options);
     const cursors = cursorsOf(access.placement, this.#scope, options);
     this.#aborted = whenAborted(options.signal);
-    const begun = cursors === undefined ? this.#beginNow() : this.#follow(cursors);
+    const starting = cursors === undefined ? new WatchStarting(access, this.#range) : undefined;
+    this.#starting = starting;
+    const begun = starting === undefined ? this.#follow(cursors!) : this.#beginNow(starting);
     this.started = Promise.race([this.#aborted.promise, begun]);
     for (const promise of [this.started, this.#aborted.promise]) promise.catch((error) => this.#fail(error));
     this.#events = this.#run();
@@ -133,7 +134,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   }
 
   /** Queries each shard for its current timestamp, and again if keys have moved meanwhile. */
-  async #beginNow(): Promise<void> {
+  async #beginNow(starting: WatchStarting): Promise<void> {
     const range = this.#range;
     for (;;) {
       const scope = this.#scope;
@@ -148,10 +149,11 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
           ...partitions,
         });
         if (now?.hasMarkers === true) this.#scope = ALL_KEYS;
-        return now && { part, after: now.upTo };
+        return now && starting.earliest({ part, after: now.upTo });
       });
       const cursors = await Promise.all(pending);
       if (scope !== this.#scope || !cursors.every((cursor) => cursor !== undefined)) continue;
+      starting.end();
       for (const shard of this.#open(cursors)) {
         this.#shards.add(shard);
         this.#responses.push([shard, { kind: "changes", commits: [], upTo: shard.cursors[0]!.after }]);
@@ -245,12 +247,14 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
 
   #fail(error: unknown): void {
     this.#failure ??= { error };
+    this.#starting?.end();
     this.#wake();
   }
 
   /** Requests in progress are left to finish. */
   #end(): void {
     this.#isEnded = true;
+    this.#starting?.end();
     this.#aborted.forget();
     this.#wake();
   }

@@ -3,11 +3,13 @@
  * O(columns), and does not read offsets or indices in the middle of a buffer. apache-arrow does not check
  * them at all, so a buffer that is too short would only show up much later, as undefined or null values.
  */
+
 import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
 import { childTypes, layoutOf, strideOf } from "../layout.ts";
 import { CHECKED, isMade, type MadeBatch } from "../make-batch.ts";
 import { storedName } from "../schema.ts";
+import { typeText } from "../type-text.ts";
 import { checkType } from "./check-type.ts";
 
 /** The batches that have passed the check. Batches from `makeBatch` record this in a field instead. */
@@ -45,7 +47,7 @@ export function checkBatch(batch: RecordBatch): void {
       throw invalid(`${name} has ${column.length} rows and the batch has ${batch.numRows}`);
     }
     if (column.type.typeId !== field.type.typeId)
-      throw invalid(`${name} is ${column.type} instead of ${field.type}`);
+      throw invalid(`${name} is ${typeText(column.type, true)} instead of ${typeText(field.type, true)}`);
     checkData(column, field.type, name);
   }
   assertChecked(batch);

@@ -1,4 +1,5 @@
 /** Binds the values of a row to the parameters of a statement, in order. */
+
 import duckdb, { type PreparedStatement, type Value } from "@duckdb/node-bindings";
 import {
   type Data,
@@ -16,6 +17,7 @@ import {
   Type,
   Vector,
 } from "@khonsu/core/apache-arrow";
+import { typeText } from "@khonsu/core/internal";
 import { scalarAt } from "../../values/scalar-column.ts";
 import { EngineFault } from "./fault.ts";
 import { intervalAt } from "./fixed-values.ts";
@@ -98,7 +100,7 @@ function boundValue(data: Data, value: unknown, row: number): Value {
     case Type.FixedSizeList:
       return listValue(value as Vector);
     default:
-      throw invalid(`A parameter cannot have the type ${type}`);
+      throw invalid(`A parameter cannot have the type ${typeText(type)}`);
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { interleave, repeatWhileSerial } from "../interleave.ts";
+import { interleave } from "../interleave.ts";
 import { type Cases, rejectsWith, run } from "../steps.ts";
 import {
   allOrders,
@@ -183,20 +183,17 @@ export const CONSTRAINT_CASES: Cases = {
     ];
     for (const moreRows of [0, 100]) {
       for (const [write, read, isReadBack] of schedules) {
-        const { attempts } = await repeatWhileSerial({ attempts: 1, isDropped: false }, async () => {
-          await openOrders(stores, [order(1), order(2, 2)]);
-          const attempts = await interleave(stores, {
-            before: async (tx) => {
-              await tx.has("other");
-              for (let id = 10; id < 10 + moreRows; id++) ignoring(tx).upsert(order(id, 9));
-              await write(tx);
-              await read(tx);
-            },
-            other: async (tx) => void (await ordersOf(tx).update(1, { note: "changed" })),
-            after: () => {},
-          });
-          const row = await run(stores, (tx) => ordersOf(tx).get(1));
-          return { attempts, isDropped: row?.note === "changed" };
+        await openOrders(stores, [order(1), order(2, 2)]);
+        const attempts = await interleave(stores, {
+          before: async (tx) => {
+            // A key in the shard of the table, whose later commits are then rivals (TX-60).
+            await tx.has("orders/other");
+            for (let id = 10; id < 10 + moreRows; id++) ignoring(tx).upsert(order(id, 9));
+            await write(tx);
+            await read(tx);
+          },
+          other: async (tx) => void (await ordersOf(tx).update(1, { note: "changed" })),
+          after: () => {},
         });
         // Among many rows, a store may count all as read back.
         if (isReadBack || moreRows === 0) assert.equal(attempts, isReadBack ? 2 : 1, `${write}, ${read}`);

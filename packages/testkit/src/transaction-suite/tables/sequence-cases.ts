@@ -170,7 +170,7 @@ export const SEQUENCE_CASES: Cases = {
     for (let id = 1; id <= 120; id += 7) await run(stores, (tx) => tx.table("small", Small).insert({ id }));
     const add = () => inSecond(stores, (tx) => tx.table("small", Small).insert({}));
     for (let id = 121; id <= 127; id++) assert.equal(await add(), id);
-    await assert.rejects(add(), { code: VIOLATED, message: /range of Int8/ });
+    await assert.rejects(add(), { code: VIOLATED, message: /range of int8/ });
   },
 
   "TB-28: writers of explicit values do not conflict": async (stores) => {
