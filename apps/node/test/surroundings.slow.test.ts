@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { readScript } from "../src/client/script/read-script.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
 import { loadConfig } from "../src/node/config/load.ts";
 import { startNode } from "../src/server/start-node.ts";
@@ -75,6 +76,11 @@ test("waiting until a node is ready does not measure the machine", async () => {
   expect(node.status().ready).toBe(true);
   expect(rss).toHaveBeenCalled();
   await ready;
+});
+
+test("a script that is not UTF-8 is refused", async () => {
+  writeFileSync(pathOf("latin.txt"), 'put people [{"name": "J\xfcrgen"}]\n', "latin1");
+  await expect(readScript(pathOf("latin.txt"))).rejects.toThrow("is not UTF-8");
 });
 
 test("a configuration and a script may be UTF-16, as Windows PowerShell writes them", async () => {

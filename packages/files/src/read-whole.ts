@@ -1,4 +1,4 @@
-/** Reads a file as one batch. Its types come from all rows, or from the key that the rows are written to. */
+/** Reads a file as one batch. Its types come from all rows, or from the table that the rows are written to. */
 import { buffer } from "node:stream/consumers";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, ownSchema, widestSchema } from "@khonsu/core/values";
@@ -15,7 +15,7 @@ import { parseSchema } from "./values/type-text.ts";
 export interface WholeOptions
   extends Pick<
       TextOptions,
-      "delimiter" | "quoting" | "headerLine" | "encoding" | "decimal" | "dates" | "onNote"
+      "delimiter" | "quoting" | "headerLine" | "encoding" | "keepApostrophes" | "decimal" | "dates" | "onNote"
     >,
     Pick<SourceOptions, "sheet"> {
   readonly inputFormat?: InputFormat | undefined;
@@ -29,8 +29,8 @@ type LoadOptions = Pick<TextOptions, "table" | "onLocations">;
 /**
  * Rows that can be read repeatedly.
  *
- * @param into the schema of the key that they are written to. Default: that of the file
- * @param isPartial whether nullable columns of the key may be missing. Default: true
+ * @param into the schema of the table that they are written to. Default: that of the file
+ * @param isPartial whether nullable columns of the table may be missing. Default: true
  * @param load for the commands of this project
  */
 export type RowsInput = (into?: Schema, isPartial?: boolean, load?: LoadOptions) => Promise<RecordBatch>;
@@ -127,7 +127,7 @@ export function batchesInput(
         read.set(path, bytes);
         onProgress?.(bytesRead, total);
       },
-      // Text is converted directly to the key's types. A conversion through another type might lose the
+      // Text is converted directly to the table's types. A conversion through another type might lose the
       // original form.
       ...(named !== undefined || into === undefined
         ? { schema: named }

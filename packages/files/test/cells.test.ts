@@ -10,7 +10,7 @@ import { typesOf } from "../src/csv/cell-types.ts";
 import { quickTypes } from "../src/csv/column-types.ts";
 import { Cells, RAW } from "../src/text/cells.ts";
 import { newColumn } from "../src/text/read-table.ts";
-import { RowFault } from "../src/text/scanner.ts";
+import { RowFault } from "../src/text/row-fault.ts";
 import { fixedValues } from "../src/values/fixed-value.ts";
 import { toText } from "../src/values/plain.ts";
 import { readerOf } from "../src/values/read-value.ts";

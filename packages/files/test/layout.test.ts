@@ -24,7 +24,6 @@ describe("the same rows come from", () => {
     ["a byte-order mark", `\ufeff${text}`],
     ["UTF-16", utf16(text)],
     ["big-endian UTF-16", utf16(text, true)],
-    ["UTF-16 without a mark", utf16(text).subarray(2)],
     ["semicolons", text.replaceAll(",", ";")],
     ["semicolons and decimal commas", text.replaceAll(",", ";").replaceAll(".", ",")],
     ["tabs", text.replaceAll(",", "\t")],
@@ -111,29 +110,31 @@ test("quotation marks within a cell belong to it", async () => {
 describe("text that is not UTF-8", () => {
   const latin = (content: string) => Buffer.from(content, "latin1");
 
-  test("is Windows-1252 if it reads as a western language in it, and a note says so", async () => {
-    const note = "it is not UTF-8 and was read as windows-1252: use --encoding to override";
-    expect(await csv(latin("dish\nBœuf à l’été\n".replace("œ", "\x9c").replace("’", "\x92")))).toEqual({
-      schema: "dish: utf8",
-      rows: [["Bœuf à l’été"]],
-      notes: [note],
-    });
-    expect(await json(latin('{"dish":"Gänse für 5 £"}\n'))).toMatchObject({
-      rows: [["Gänse für 5 £"]],
-      notes: [note],
-    });
+  const refusal = "it is not UTF-8: specify its encoding with --encoding, such as windows-1252";
+
+  test("is refused, wherever its first such letter is", async () => {
+    await expect(csv(latin("dish\nsoup\nG\xe4nse\n"))).rejects.toThrow(`line 3: ${refusal}`);
+    await expect(csv(latin("Gr\xf6\xdfe,n\n1,2\n"))).rejects.toThrow(`line 1: ${refusal}`);
+    await expect(json(latin('{"dish":"G\xe4nse"}\n'))).rejects.toThrow(`line 1: ${refusal}`);
+    await expect(csv(utf16(text).subarray(2))).rejects.toThrow(refusal);
+    expect(await csv(utf16(text).subarray(2), { encoding: "utf-16le" })).toEqual(clean);
+  });
+
+  test("is refused if it does not fit its mark or the specified encoding", async () => {
+    await expect(csv(utf16("town\n\ud800\n"))).rejects.toThrow("it is not UTF-16LE");
+    await expect(csv(latin("town\nK\x82"), { encoding: "shift_jis" })).rejects.toThrow("it is not SHIFT_JIS");
   });
 
   test("is read in the specified encoding", async () => {
     const russian = Buffer.from([0xcc, 0xee, 0xf1, 0xea, 0xe2, 0xe0]);
     const file = Buffer.concat([Buffer.from("town\n"), russian, Buffer.from("\n")]);
-    await expect(csv(file)).rejects.toThrow("line 2: it is not UTF-8: specify the encoding with --encoding");
+    await expect(csv(file)).rejects.toThrow(`line 2: ${refusal}`);
     expect((await csv(file, { encoding: "windows-1251" })).rows).toEqual([["Москва"]]);
     await expect(csv(file, { encoding: "klingon" })).rejects.toThrow('Unknown encoding "klingon"');
   });
 
   test("is rejected if the rest is UTF-8", async () => {
     const file = Buffer.concat([Buffer.from("town\nKöln\n"), latin("Mörs\n")]);
-    await expect(csv(file)).rejects.toThrow("line 3: some of it is UTF-8 and some is not");
+    await expect(csv(file)).rejects.toThrow(`line 3: ${refusal}`);
   });
 });

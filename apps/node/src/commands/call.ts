@@ -21,13 +21,13 @@ export function callCommand(): Command {
 }
 
 async function call(name: string, args: string | undefined, flags: CallFlags): Promise<void> {
-  const [{ actingHeaders, callFunction }, { connectionOf }, { text }] = await Promise.all([
+  const [{ actingHeaders, callFunction }, { connectionOf }, { readInput }] = await Promise.all([
     import("../client/call-function.ts"),
     import("../client/connection.ts"),
-    import("node:stream/consumers"),
+    import("../read-text.ts"),
   ]);
   const headers = actingHeaders(flags.as, flags.claims);
-  const json = args === "-" ? await text(process.stdin) : args;
+  const json = args === "-" ? await readInput() : args;
   const result = await callFunction(await connectionOf(flags), name, json, headers);
   if (result !== undefined) process.stdout.write(`${result}\n`);
 }

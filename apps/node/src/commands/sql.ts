@@ -30,8 +30,8 @@ async function sql(statement: string | undefined, values: readonly string[], fla
     import("../client/sql/shell.ts"),
     import("../client/connection.ts"),
   ]);
-  const { text } = await import("node:stream/consumers");
-  const script = statement ?? (process.stdin.isTTY ? undefined : await text(process.stdin));
+  const { readInput } = await import("../read-text.ts");
+  const script = statement ?? (process.stdin.isTTY ? undefined : await readInput());
   const create = flags.dir !== undefined && script !== undefined && (await suitsNewStore(script));
   await using store = await openStore(flags, { create });
   await using shell = await openShell(

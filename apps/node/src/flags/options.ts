@@ -98,7 +98,7 @@ export interface OutputFlags {
   readonly format?: "arrow" | "csv" | "json" | "parquet" | "table";
   readonly output: string;
   readonly delimiter?: string;
-  readonly escapeFormulas?: true;
+  readonly escapeFormulas?: boolean;
   readonly compression?: Compression;
 }
 
@@ -119,8 +119,8 @@ export function withOutput(command: Command): Command {
 /** The option of every command that writes CSV. */
 export function formulasOption(): Option {
   return new Option(
-    "--escape-formulas",
-    "in CSV, put an apostrophe before text that a spreadsheet would run, such as =HYPERLINK(…)",
+    "--no-escape-formulas",
+    "in CSV, put no apostrophe before text that a spreadsheet would run, such as =HYPERLINK(…)",
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Options for the properties that a text file does not declare, such as its separator or the order of dates.
- * Without an option, the value is detected from the file.
+ * Without an option, most are detected from the file.
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { wholeNumber } from "./whole-number.ts";
@@ -11,6 +11,7 @@ export interface TextFlags {
   readonly sheet?: string;
   readonly headerLine?: number;
   readonly encoding?: string;
+  readonly keepApostrophes?: true;
   readonly decimal?: "." | ",";
   readonly dates?: "dmy" | "mdy" | "ymd";
 }
@@ -33,7 +34,14 @@ export function withText(command: Command): Command {
       "line of a CSV file or row of a sheet with the column names; 0: there is none (default: detected)",
       wholeNumber(0, 1_000_000),
     )
-    .option("--encoding <name>", "encoding of CSV and JSON, such as windows-1252 (default: detected)")
+    .option(
+      "--encoding <name>",
+      "encoding of CSV and JSON, such as windows-1252 (default: by the byte-order mark, or else UTF-8)",
+    )
+    .option(
+      "--keep-apostrophes",
+      "keep the apostrophe of a CSV cell such as '=1+1, which an export has added",
+    )
     .addOption(
       new Option("--decimal <mark>", "decimal mark of numbers in CSV (default: detected)").choices([
         ".",
@@ -53,12 +61,13 @@ export function textFlags({
   delimiter,
   headerLine,
   encoding,
+  keepApostrophes,
   decimal,
   dates,
   quoting,
   sheet,
 }: TextFlags): TextFlags {
-  const flags = { delimiter, headerLine, encoding, decimal, dates, quoting, sheet };
+  const flags = { delimiter, headerLine, encoding, keepApostrophes, decimal, dates, quoting, sheet };
   return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined));
 }
 

@@ -13,7 +13,7 @@ export interface ExportFlags extends ConnectionFlags, ConsistencyFlags, Selectio
   readonly format?: "arrow" | "csv" | "json" | "parquet";
   readonly delimiter?: string;
   readonly compression?: OutputFlags["compression"];
-  readonly escapeFormulas?: true;
+  readonly escapeFormulas?: boolean;
   readonly withKeys?: true;
   readonly split?: true;
   readonly quiet?: true;

@@ -1,18 +1,19 @@
 /**
- * Reads CSV as RecordBatches. An empty cell is null, and a quoted empty cell is empty text. The encoding, the
- * separator, the header, and the form of numbers and dates are detected from the file.
+ * Reads CSV as RecordBatches. An empty cell is null, and a quoted empty cell is empty text. The separator, the
+ * header, and the form of numbers and dates are detected from the file.
  */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type Cells, MISSING } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
-import { RowFault } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
 import { type TextOptions, type TextSource, wantedNames } from "../text/text-options.ts";
 import { ColumnTypes } from "./column-types.ts";
 import { CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { type CsvOptions, type Dialect, findDialect, quotingsOf } from "./dialect.ts";
 import { TITLE_ROWS_MAX } from "./find-header.ts";
+import { unescapeFormulas } from "./formulas.ts";
 import { settleTypes } from "./settle-types.ts";
 import { findUnitRow, type UnitRow, unitRowNote } from "./unit-row.ts";
 
@@ -45,6 +46,8 @@ class CsvLayout implements Layout {
   readonly line: number;
   readonly names: readonly string[];
   readonly headerLine: number;
+  readonly unescape: Layout["unescape"];
+  readonly unescapedNames: number;
   readonly #dialect: Dialect;
   readonly fallback: FindLayout | undefined;
   readonly #options: CsvOptions;
@@ -63,6 +66,8 @@ class CsvLayout implements Layout {
     this.line = dialect.line;
     this.names = dialect.names;
     this.headerLine = dialect.headerLine;
+    this.unescape = options.keepApostrophes === true ? undefined : unescapeFormulas;
+    this.unescapedNames = dialect.unescapedNames;
     this.#columns = dialect.names.map(() => new ColumnTypes(options.dates));
     this.#pooled = new Map(this.names.map((name, i) => [name, this.#columns[i]!]));
     const { delimiter, quoting } = dialect.form;

@@ -14,7 +14,8 @@ import {
   QUOTED_TWICE,
   RAW,
 } from "../text/cells.ts";
-import { RowFault, type Scanner } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
+import type { Scanner } from "../text/scanner.ts";
 
 const QUOTE = 34;
 const BACKSLASH = 92;

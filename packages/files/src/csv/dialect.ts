@@ -3,11 +3,13 @@
  * the first row of data.
  */
 import { type Cells, countLines, MISSING, RAW } from "../text/cells.ts";
-import { type Beginning, RowFault } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
+import type { Beginning } from "../text/scanner.ts";
 import { type TextOptions, wantedNames } from "../text/text-options.ts";
 import { matchNames } from "../values/column-names.ts";
 import { type CsvForm, CsvScanner, type Quoting } from "./csv-scanner.ts";
 import { findHeader, isTyped, kindOfFirst, type SampleRow, trimmed } from "./find-header.ts";
+import { isEscapedFormula } from "./formulas.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 const ROWS_LOOKED_AT = 200;
@@ -29,6 +31,8 @@ export interface Dialect extends Beginning {
   readonly form: CsvForm;
   /** The column names, which are unique. */
   readonly names: readonly string[];
+  /** How many of them have lost the apostrophe of an escaped formula. */
+  readonly unescapedNames: number;
   /** The line that contains the names; 0 if there is none. */
   readonly headerLine: number;
   /** The assumption about the first line, if it was in doubt. */
@@ -73,7 +77,9 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
   // A sheet quotes all text, so its quotation marks do not show that the blanks around a name are intended.
   const nameOf = (cell: string): string =>
     options.quoting === "json" && !known.includes(cell) ? cell.trim() : cell;
-  const cells = isNamed ? sample.rows[sample.header]!.cells.map(nameOf) : [];
+  const written = isNamed ? sample.rows[sample.header]!.cells.map(nameOf) : [];
+  const isEscaped = (cell: string): boolean => options.keepApostrophes !== true && isEscapedFormula(cell);
+  const cells = written.map((cell) => (isEscaped(cell) ? cell.slice(1) : cell));
   if (isNamed && hasRowNames(sample)) cells.unshift("");
   // Without a header, the columns of a schema from the user are in the order of the file.
   const isByPosition =
@@ -88,6 +94,7 @@ export function findDialect(start: Buffer, isWhole: boolean, options: CsvOptions
     form: sample.form,
     note: NOTES[kind],
     names: matchNames(names, known),
+    unescapedNames: written.filter(isEscaped).length,
     from: line.length + (isNamed ? sample.to : 0),
     line: 1 + countLines(start, 0, line.length + (isNamed ? sample.to : 0)),
     headerLine: isNamed ? 1 + countLines(start, 0, line.length + sample.from) : 0,

@@ -43,7 +43,7 @@ export function settleTypes(
   const order = dates ?? only([...columns.values()].map(orderOf));
   const judge = (name: string, column: ColumnTypes): Judgement => {
     const { fits, seen, isText, example } = column;
-    // This format also applies if the column's type comes from the user or the key.
+    // This format also applies if the column's type comes from the user or the table.
     const mark = decimal ?? ownMarkOf(column) ?? markFor(column, convention);
     const isPointOpen = mark === undefined && convention.ofPoints === undefined;
     const format = { decimal: mark, isPointOpen, dates: order, hasShortYears: dates !== undefined };

@@ -1,7 +1,8 @@
 /** Parses the XML parts of a workbook as streams, with saxes. */
-import { TextDecoder } from "node:util";
+import type { TextDecoder } from "node:util";
 import { SaxesParser } from "saxes";
 import type { ArchivedFile } from "../source/archive.ts";
+import { decoderFor } from "../text/encoding.ts";
 
 export type Attributes = Readonly<Record<string, string | undefined>>;
 
@@ -31,17 +32,11 @@ export async function parseXml(part: ArchivedFile, handler: XmlHandler): Promise
   parser.on("cdata", (text) => handler.text?.(text));
   let decoder: TextDecoder | undefined;
   for await (const bytes of part.read()) {
-    decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
+    decoder ??= decoderFor(bytes);
     parser.write(decoder.decode(bytes, { stream: true }));
     if (handler.isDone) return;
   }
   parser.close();
-}
-
-/** A part is UTF-8, or UTF-16 with a byte-order mark. */
-function encodingOf([first]: Uint8Array): string {
-  if (first === 0xff) return "utf-16le";
-  return first === 0xfe ? "utf-16be" : "utf-8";
 }
 
 /** XML Schema has two spellings of each boolean. */

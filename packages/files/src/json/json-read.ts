@@ -4,7 +4,7 @@ import type { Cells } from "../text/cells.ts";
 import type { Judgement } from "../text/column-plan.ts";
 import type { FindLayout, Layout, Pool } from "../text/layout.ts";
 import { readTable } from "../text/read-table.ts";
-import { RowFault } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
 import { type TextOptions, type TextSource, wantedNames } from "../text/text-options.ts";
 import { ambiguityIn, matchNames } from "../values/column-names.ts";
 import { JsonScanner } from "./json-scanner.ts";
@@ -84,7 +84,7 @@ class JsonLayout implements Layout {
     let row = 0;
     while (row < cells.rows - 1 && cells.widthOf(row) <= other) row++;
     const name = JSON.stringify(this.names[other]);
-    const owner = this.#options.schemaOf === "key" ? "the key" : "the schema";
+    const owner = this.#options.schemaOf === "key" ? "the table" : "the schema";
     const ambiguity = ambiguityIn(this.names, wantedNames(this.#options), owner);
     if (ambiguity !== undefined) throw new RowFault(cells.lineOf(row), ambiguity);
     throw new RowFault(

@@ -11,7 +11,8 @@ import {
   JSON_WORD,
   MISSING,
 } from "../text/cells.ts";
-import { RowFault, type Scanner } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
+import type { Scanner } from "../text/scanner.ts";
 import { DEPTH_MAX } from "./parse-json.ts";
 
 const LF = 10;

@@ -12,7 +12,7 @@ import {
 } from "@khonsu/core/apache-arrow";
 import { type Cells, JSON_NESTED, JSON_NUMBER, JSON_WORD, MISSING } from "../text/cells.ts";
 import { longNumber, quickNumber, quickWhole } from "../text/quick-values.ts";
-import { RowFault } from "../text/scanner.ts";
+import { RowFault } from "../text/row-fault.ts";
 import { keepsDigits, numberParts, toDouble } from "../values/number-text.ts";
 import { type Json, parseJson } from "./parse-json.ts";
 

@@ -144,7 +144,14 @@ export class Sources implements AsyncDisposable {
     const onNote = (note: string): void => this.note(note, origin.path);
     if (isWorkbook(files, name)) {
       const bytes = sheetText(name, files, { sheet: this.#options.sheet, onNote });
-      const options = { ...this.#options, onNote, delimiter: ",", decimal: ".", encoding: "utf-8" } as const;
+      const options = {
+        ...this.#options,
+        onNote,
+        delimiter: ",",
+        decimal: ".",
+        encoding: "utf-8",
+        keepApostrophes: true,
+      } as const;
       const sheet = await this.#copy({ name, bytes, start: new Uint8Array(0) });
       origin.onRead(size);
       return this.#addText(sheet, options, csvLayout({ ...options, quoting: "json" }), origin);

@@ -52,7 +52,7 @@ export async function partitionRows(
     yield Buffer.from(text);
   }
   const form = { delimiter: ",", quoting: "double", headerLine: 1, decimal: ".", encoding: "utf-8" } as const;
-  const options = { ...types, ...form, rowsPerBatch: Number.MAX_SAFE_INTEGER };
+  const options = { ...types, ...form, keepApostrophes: true, rowsPerBatch: Number.MAX_SAFE_INTEGER };
   const batches: RecordBatch[] = [];
   for await (const batch of readTable(bytes, "the folder names", options, csvLayout(options)))
     batches.push(batch);

@@ -70,7 +70,7 @@ export async function* readListed(
     whole = withoutStaleCopies(await schemaOfAll(all, extended), heads[0]!);
   }
   const target: Target =
-    schema === undefined ? { schemaOf: "key", isPartial: true, owner: "the table" } : { schemaOf, isPartial };
+    schema === undefined ? { schemaOf: "key", isPartial: true } : { schemaOf, isPartial };
   const types = { schema: whole.select(names), schemaOf: target.schemaOf, dates: options.dates };
   const values = names.length === 0 ? undefined : await partitionRows(partitions, names, types);
   for (const [i, source] of all.entries()) {

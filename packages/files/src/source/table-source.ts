@@ -16,10 +16,7 @@ import type { Head } from "./common-schema.ts";
 import { asFile, type Input } from "./input.ts";
 import { PlainFile } from "./plain-file.ts";
 
-export type Target = Pick<TextOptions, "schema" | "schemaOf" | "isPartial" | "onLocations"> & {
-  /** The name of the schema in messages. */
-  readonly owner?: string;
-};
+export type Target = Pick<TextOptions, "schema" | "schemaOf" | "isPartial" | "onLocations">;
 
 export interface TableSource {
   readonly name: string;
@@ -83,11 +80,11 @@ export function columnarSource(
       const columns = fields.map((field) => ({ field, isInferred: false, isEmpty: false }));
       return { name, columns, metadata, isOpen: false };
     },
-    async *batches({ schema, schemaOf = "user", isPartial = schemaOf === "key", owner, onLocations }) {
+    async *batches({ schema, schemaOf = "user", isPartial = schemaOf === "key", onLocations }) {
       const fit = {
         name,
         isPartial,
-        owner: owner ?? (schemaOf === "key" ? "the key" : "--schema"),
+        owner: schemaOf === "key" ? "the table" : "--schema",
         isBase64: false,
       };
       let before = 0;

@@ -6,7 +6,7 @@ import type { Data, Field } from "@khonsu/core/apache-arrow";
 import { shown } from "../values/build-column.ts";
 import { type Cells, JSON_NESTED, JSON_NUMBER, JSON_WORD, MISSING } from "./cells.ts";
 import type { ColumnPlan } from "./column-plan.ts";
-import { RowFault } from "./scanner.ts";
+import { RowFault } from "./row-fault.ts";
 
 export abstract class ColumnBuilder {
   protected readonly field: Field;

@@ -1,113 +1,81 @@
 /**
- * Converts text of any encoding to UTF-8. A byte-order mark or the zeros of UTF-16 show the encoding. Text
- * that is not UTF-8 is read as Windows-1252 if the result looks like a western language, and is rejected
- * otherwise.
+ * Converts the text of a file to UTF-8, in which the scanners read it. The encoding is never guessed, because
+ * a wrong guess would store other letters without any error.
  */
+import { isUtf8 } from "node:buffer";
+import { TextDecoder } from "node:util";
 import { FileError } from "../file-error.ts";
-import { type EncodingFault, RowFault } from "./scanner.ts";
+import { RowFault } from "./row-fault.ts";
 
-/** How many bytes from the beginning are searched for the zeros of UTF-16. */
-const LOOKED_AT = 1024;
 const UTF8 = "utf-8";
-const WESTERN = "windows-1252";
 
-/** @throws FileError `KHONSU_FILE_INVALID` if the label does not name an encoding */
-export function checkEncoding(label: string): string {
+/**
+ * The strict decoder for `label`, or else for the byte-order mark that the file begins with, or else for
+ * UTF-8. No text in UTF-8 has the first byte of a mark of UTF-16.
+ *
+ * @throws FileError `KHONSU_FILE_INVALID` if the label does not name an encoding
+ */
+export function decoderFor([first]: Uint8Array, label?: string): TextDecoder {
   try {
-    return new TextDecoder(label).encoding;
+    const marked = first === 0xff ? "utf-16le" : first === 0xfe ? "utf-16be" : UTF8;
+    return new TextDecoder(label ?? marked, { fatal: true });
   } catch (error) {
     const message = `Unknown encoding ${JSON.stringify(label)}: use one such as utf-8, utf-16le or windows-1252`;
     throw new FileError("KHONSU_FILE_INVALID", message, error);
   }
 }
 
-/** The encoding that the first bytes of a file indicate. */
-export function encodingOf(start: Uint8Array): string {
-  const [a, b] = start;
-  if (a === 0xff && b === 0xfe) return "utf-16le";
-  if (a === 0xfe && b === 0xff) return "utf-16be";
-  const looked = start.subarray(0, LOOKED_AT);
-  const zeros = [0, 0];
-  for (const [i, byte] of looked.entries()) if (byte === 0) zeros[i & 1]!++;
-  // Latin letters in UTF-16 have a zero as every second byte.
-  const many = looked.length / 4;
-  if (looked.length < 4 || Math.max(...zeros) < many || Math.min(...zeros) > many / 4) return UTF8;
-  return zeros[1]! > zeros[0]! ? "utf-16le" : "utf-16be";
-}
-
-/** The text of a file in UTF-8, without a byte-order mark. Input in UTF-8 is passed on unchecked. */
+/**
+ * The text of a file in UTF-8, without a byte-order mark. Input in UTF-8 is passed on as it is, since
+ * decoding it would take almost as long as reading its cells. The reader calls `checkUtf8` on those.
+ *
+ * @throws RowFault if the bytes are not valid in another encoding
+ */
 export async function* toUtf8(
   source: AsyncIterable<Uint8Array>,
-  encoding: string | undefined,
+  label: string | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let isFirst = true;
-  for await (const bytes of source) {
+  let decoder: TextDecoder | undefined;
+  for await (let bytes of source) {
     if (bytes.length === 0) continue;
-    if (!isFirst) {
-      yield decoder === undefined ? bytes : Buffer.from(decoder.decode(bytes, { stream: true }));
-      continue;
+    if (decoder === undefined) {
+      decoder = decoderFor(bytes, label);
+      if (decoder.encoding === UTF8) bytes = startOfUtf8(bytes);
     }
-    isFirst = false;
-    const label = encoding ?? encodingOf(bytes);
-    if (label === UTF8)
-      yield bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
-    else {
-      decoder = new TextDecoder(label);
-      yield Buffer.from(decoder.decode(bytes, { stream: true }));
-    }
+    yield decoder.encoding === UTF8 ? bytes : decoded(decoder, bytes);
   }
-  if (decoder !== undefined) yield Buffer.from(decoder.decode());
+  if (decoder !== undefined) yield decoded(decoder, undefined);
+}
+
+function startOfUtf8(bytes: Uint8Array): Uint8Array {
+  // Latin letters in UTF-16 without a mark are valid UTF-8 too, with a zero beside each letter.
+  if (bytes[0] === 0 || bytes[1] === 0) throw encodingFault(1, UTF8);
+  return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
+}
+
+/** @param bytes undefined at the end of the file */
+function decoded(decoder: TextDecoder, bytes: Uint8Array | undefined): Uint8Array {
+  try {
+    return Buffer.from(decoder.decode(bytes, { stream: bytes !== undefined }));
+  } catch {
+    throw encodingFault(0, decoder.encoding);
+  }
 }
 
 /**
- * Chooses another encoding for a file whose text is not UTF-8.
- * @throws RowFault if none fits
+ * @param line the number of the line at which the bytes begin
+ * @throws RowFault with the first line that is not UTF-8
  */
-export function otherEncoding(
-  { line, bytes, isAfterUtf8 }: EncodingFault,
-  onNote: ((note: string) => void) | undefined,
-): string {
-  if (isAfterUtf8 || isMixed(bytes))
-    throw new RowFault(line, "some of it is UTF-8 and some is not: specify the encoding with --encoding");
-  if (!isWestern(bytes))
-    throw new RowFault(
-      line,
-      "it is not UTF-8: specify the encoding with --encoding, such as windows-1251 or shift_jis",
-    );
-  onNote?.(`it is not UTF-8 and was read as ${WESTERN}: use --encoding to override`);
-  return WESTERN;
-}
-
-/** Letters with accents, and other characters that are common in western text. */
-const SIGNS = new Set([..."€…–—‘’“”„‚™•¡£§©ª«®°²³´µ·º»¼½¾¿\u00a0×÷±"].map((sign) => sign.codePointAt(0)));
-const LETTER = /\p{L}/u;
-
-/**
- * Whether bytes that are not UTF-8 look like a western language in Windows-1252. Text of other code pages
- * would show several accented letters in a row, or symbols within words.
- */
-function isWestern(bytes: Uint8Array): boolean {
-  const text = new TextDecoder(WESTERN).decode(bytes);
-  let letters = 0;
-  let runs = 0;
-  for (const found of text.matchAll(/[\u0080-\uffff]+/g)) {
-    const before = text[found.index - 1] ?? " ";
-    const after = text[found.index + found[0].length] ?? " ";
-    for (const sign of found[0]) {
-      if (LETTER.test(sign) && sign !== "ª" && sign !== "º") letters++;
-      else if (
-        !SIGNS.has(sign.codePointAt(0)) ||
-        (/[a-z]/i.test(before) && /[a-z]/i.test(after) && sign !== "’" && sign !== "·")
-      )
-        return false;
-    }
-    if (found[0].length > 2 && LETTER.test(found[0])) runs += found[0].length;
+export function checkUtf8(bytes: Uint8Array, line: number): void {
+  if (isUtf8(bytes)) return;
+  for (let from = 0, at = line; ; at++) {
+    const end = bytes.indexOf(10, from);
+    if (end < 0 || !isUtf8(bytes.subarray(from, end))) throw encodingFault(at, UTF8);
+    from = end + 1;
   }
-  return runs * 4 <= letters;
 }
 
-/** Whether some of the non-ASCII letters are valid UTF-8, as in a file that was combined from two. */
-function isMixed(bytes: Uint8Array): boolean {
-  return /[\u0080-\ufffc]/.test(new TextDecoder(UTF8).decode(bytes));
+function encodingFault(line: number, encoding: string): RowFault {
+  const advice = "specify its encoding with --encoding, such as windows-1252";
+  return new RowFault(line, `it is not ${encoding.toUpperCase()}: ${advice}`);
 }

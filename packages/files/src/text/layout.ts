@@ -32,6 +32,13 @@ export interface Layout extends Beginning {
   check(cells: Cells): void;
   /** Allows exactly these columns in the rows that were not examined. Absent if a header names them all. */
   expect?(names: readonly string[]): void;
+  /**
+   * Removes the apostrophes of escaped formulas from the cells, and returns their number. The types are found
+   * before that, so that such a cell is text.
+   */
+  readonly unescape?: ((cells: Cells) => number) | undefined;
+  /** How many of the names were escaped formulas. */
+  readonly unescapedNames?: number;
   /** Another way to read the file, for when this one has failed. */
   readonly fallback?: FindLayout | undefined;
   /** Joins the findings with those of other files, so that `judge` considers all of them. */

@@ -11,7 +11,7 @@ import { isNested } from "../values/read-value.ts";
 import type { Cells } from "./cells.ts";
 import { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
-import { RowFault } from "./scanner.ts";
+import { RowFault } from "./row-fault.ts";
 
 export class PlainColumn extends ColumnBuilder {
   readonly #format: CellFormat;

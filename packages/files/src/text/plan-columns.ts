@@ -8,7 +8,7 @@ import { givenColumns } from "../values/omitted-columns.ts";
 import { typeText } from "../values/type-text.ts";
 import type { ColumnPlan } from "./column-plan.ts";
 import type { Layout } from "./layout.ts";
-import { RowFault } from "./scanner.ts";
+import { RowFault } from "./row-fault.ts";
 import type { TextOptions } from "./text-options.ts";
 
 /**
@@ -25,7 +25,7 @@ export function planColumns(
   const { names, headerLine, isRectangular } = layout;
   const judged = layout.judge();
   const { schemaOf = "user", isPartial = !isRectangular } = options;
-  const owner = schemaOf === "user" ? "schema" : "key";
+  const owner = schemaOf === "user" ? "schema" : "table";
   const schema =
     options.schema ?? new Schema(names.map((name, at) => new Field(name, judged[at]!.type, true)));
   const wanted = schema.fields.map(({ name }) => name);

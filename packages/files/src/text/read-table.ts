@@ -6,23 +6,24 @@
 
 import { DataType, type RecordBatch, Schema, Type } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
+import { unescapedNote } from "../csv/formulas.ts";
 import { FileError } from "../file-error.ts";
 import type { ColumnBuilder } from "./column-builder.ts";
 import type { ColumnPlan } from "./column-plan.ts";
-import { checkEncoding, otherEncoding, toUtf8 } from "./encoding.ts";
+import { checkUtf8, toUtf8 } from "./encoding.ts";
 import { FixedColumn } from "./fixed-column.ts";
 import type { FindLayout, Layout } from "./layout.ts";
 import { PlainColumn } from "./plain-column.ts";
 import { planColumns } from "./plan-columns.ts";
 import { Replay } from "./replay.ts";
+import { RowFault } from "./row-fault.ts";
 import { RowLines } from "./row-lines.ts";
-import { EncodingFault, RowFault, scanBlocks } from "./scanner.ts";
+import { scanBlocks } from "./scanner.ts";
 import { TextColumn } from "./text-column.ts";
 import type { TextOptions, TextSource } from "./text-options.ts";
 
 interface Findings {
   readonly layout: Layout;
-  readonly encoding: string | undefined;
   /** The number of rows, if all were examined. */
   readonly rows: number | undefined;
 }
@@ -64,26 +65,22 @@ export class TextFile implements AsyncDisposable {
 
   /** @throws FileError `KHONSU_FILE_INVALID` with the line */
   async examine(options: TextOptions, findLayout: FindLayout): Promise<Layout> {
-    let encoding = options.encoding === undefined ? undefined : checkEncoding(options.encoding);
     let first: RowFault | undefined;
     for (let find: FindLayout | undefined = findLayout; find !== undefined;) {
       let layout: Layout | undefined;
       try {
-        const bytes = toUtf8(this.#open(), encoding);
+        const bytes = toUtf8(this.#open(), options.encoding);
         const { start, isWhole, all } = await beginningOf(bytes);
         try {
           layout = find(start, isWhole);
-          this.#found = { layout, encoding, rows: await this.#look(all, layout, options) };
+          checkUtf8(start.subarray(0, layout.from), 1);
+          this.#found = { layout, rows: await this.#look(all, layout, options) };
           return layout;
         } finally {
           await bytes.return();
         }
       } catch (error) {
         if (!(error instanceof RowFault)) throw error;
-        if (error instanceof EncodingFault && encoding === undefined) {
-          encoding = this.#explained(() => otherEncoding(error, options.onNote));
-          continue;
-        }
         first ??= error;
         find = layout?.fallback;
       }
@@ -103,7 +100,7 @@ export class TextFile implements AsyncDisposable {
     this.#replay?.release();
     try {
       let before = 0;
-      const bytes = toUtf8(this.#open(), found.encoding);
+      const bytes = toUtf8(this.#open(), options.encoding);
       for await (const { batch, lines } of convert(bytes, found, plans, options)) {
         const first = before + 1;
         options.onLocations?.(
@@ -197,7 +194,7 @@ async function* convert(
   source: AsyncIterable<Uint8Array>,
   { layout, rows }: Findings,
   plans: readonly ColumnPlan[],
-  { rowsPerBatch = ROWS, onLocations }: TextOptions,
+  { rowsPerBatch = ROWS, onLocations, onNote }: TextOptions,
 ): AsyncGenerator<{ readonly batch: RecordBatch; readonly lines: RowLines }> {
   const schema = new Schema(plans.map(({ field }) => field));
   let done = 0;
@@ -218,8 +215,10 @@ async function* convert(
   };
   begin();
   const scanner = layout.newScanner();
+  let unescaped = layout.unescapedNames ?? 0;
   for await (const cells of scanBlocks(source, scanner, layout)) {
     layout.check(cells);
+    unescaped += layout.unescape?.(cells) ?? 0;
     const isDense = layout.isRectangular && scanner.line - cells.line === cells.rows;
     for (let from = 0; from < cells.rows;) {
       if (size === 0) throw new RowFault(cells.lineOf(from), "the file grew while it was read");
@@ -235,6 +234,7 @@ async function* convert(
   }
   if (rows !== undefined && done + gathered < rows)
     throw new RowFault(0, "the file shrank while it was read");
+  if (unescaped > 0) onNote?.(unescapedNote(unescaped));
   if (gathered > 0 || done === 0) yield finish();
 }
 

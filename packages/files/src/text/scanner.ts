@@ -1,6 +1,7 @@
 /** The interface of the scanners for CSV and JSON, and the loop that passes a file's blocks to them. */
-import { isAscii, isUtf8 } from "node:buffer";
 import type { Cells } from "./cells.ts";
+import { checkUtf8 } from "./encoding.ts";
+import { RowFault } from "./row-fault.ts";
 
 export interface Scanner {
   /** The rows that the last scan found. */
@@ -17,30 +18,6 @@ export interface Scanner {
   scan(bytes: Buffer, to: number, line: number, isLast: boolean): number;
   /** The line of the first incomplete row. */
   readonly line: number;
-}
-
-/** An error at a line of the file. */
-export class RowFault extends Error {
-  readonly line: number;
-
-  constructor(line: number, message: string) {
-    super(message);
-    this.line = line;
-  }
-}
-
-/** The text of the file is not UTF-8. */
-export class EncodingFault extends RowFault {
-  /** The bytes that are not UTF-8. */
-  readonly bytes: Buffer;
-  /** Whether non-ASCII text in UTF-8 preceded them. */
-  readonly isAfterUtf8: boolean;
-
-  constructor(line: number, bytes: Buffer, isAfterUtf8: boolean) {
-    super(line, "it is not UTF-8: specify the encoding with --encoding");
-    this.bytes = Buffer.from(bytes);
-    this.isAfterUtf8 = isAfterUtf8;
-  }
 }
 
 /** A block stays in a core's cache between finding its cells and converting them. */
@@ -67,14 +44,9 @@ export async function* scanBlocks(
   let wanted = BLOCK_BYTES;
   let skipped = from;
   let at = line;
-  let isBeyondAscii = false;
   const scan = (isLast: boolean): number => {
     const rest = scanner.scan(block, length, at, isLast);
-    const scanned = block.subarray(0, rest);
-    if (!isAscii(scanned)) {
-      if (!isUtf8(scanned)) throw new EncodingFault(lineOfFault(scanned, at), scanned, isBeyondAscii);
-      isBeyondAscii = true;
-    }
+    checkUtf8(block.subarray(0, rest), at);
     at = scanner.line;
     return rest;
   };
@@ -113,13 +85,4 @@ function enlarged(block: Buffer, used: number, length: number): Buffer {
   const larger = Buffer.allocUnsafe(2 * length + 1);
   block.copy(larger, 0, 0, used);
   return larger;
-}
-
-function lineOfFault(bytes: Buffer, line: number): number {
-  let from = 0;
-  for (let at = line; ; at++) {
-    const end = bytes.indexOf(10, from);
-    if (end < 0 || !isUtf8(bytes.subarray(from, end))) return at;
-    from = end + 1;
-  }
 }

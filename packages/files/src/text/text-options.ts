@@ -10,7 +10,7 @@ export type TextSource = AsyncIterable<Uint8Array> | (() => AsyncIterable<Uint8A
 
 /**
  * The origin of the types. If a user specifies a number type, 007 becomes 7 and a long fraction is rounded.
- * The types of a key come from earlier rows; they reject both, since the conversion would change the content
+ * The types of a table come from earlier rows; they reject both, since the conversion would change the content
  * of the file.
  */
 export type SchemaOwner = "user" | "key";
@@ -47,8 +47,16 @@ export interface TextOptions {
    * cell is quoted, and quotation marks are text.
    */
   readonly quoting?: "double" | "backslash" | "none" | undefined;
-  /** A label of the WHATWG encoding standard, such as `windows-1252`. */
+  /**
+   * A label of the WHATWG encoding standard, such as `windows-1252`. Default: that of a byte-order mark, or
+   * else UTF-8.
+   */
   readonly encoding?: string | undefined;
+  /**
+   * Whether a cell of CSV such as `'=1+1` keeps its apostrophe, which an export adds so that a spreadsheet
+   * does not run the text. Default: false.
+   */
+  readonly keepApostrophes?: boolean | undefined;
   /** The decimal mark of numbers. */
   readonly decimal?: "." | "," | undefined;
   /** The order of day, month and year in dates such as 01/02/2024. With it, years may have two digits. */

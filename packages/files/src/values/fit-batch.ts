@@ -31,7 +31,7 @@ export interface FitOptions {
   readonly name?: string | undefined;
   /** Whether nullable columns may be missing. Default: true. */
   readonly isPartial?: boolean | undefined;
-  /** The name of the schema in messages. Default: "the key". */
+  /** The name of the schema in messages. Default: "the table". */
   readonly owner?: string | undefined;
   /**
    * Whether text for a column of bytes is base64, as in CSV and JSON, or stands for its UTF-8. Default: true.
@@ -51,7 +51,7 @@ export interface FitOptions {
 export function fitBatch(
   rows: RecordBatch,
   schema: Schema,
-  { name = "the rows", isPartial = true, owner = "the key", isBase64 = true, locationOf }: FitOptions = {},
+  { name = "the rows", isPartial = true, owner = "the table", isBase64 = true, locationOf }: FitOptions = {},
 ): RecordBatch {
   const wanted = schema.fields.map((field) => field.name);
   const batch = withMatchedNames(rows, wanted);

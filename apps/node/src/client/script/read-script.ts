@@ -4,7 +4,6 @@
  */
 
 import { dirname, resolve } from "node:path";
-import { text as textOf } from "node:stream/consumers";
 import { checkKey, isKhonsuError } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { codeOf, messageOf } from "@khonsu/core/errors";
@@ -20,7 +19,7 @@ import {
   plainNumber,
   schemaText,
 } from "@khonsu/files/values";
-import { readText } from "../../read-text.ts";
+import { readInput, readText } from "../../read-text.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 
 /** A bare word or a JSON string, followed by the rest of the line. */
@@ -31,7 +30,7 @@ export async function readScript(
   path: string,
   stdin: NodeJS.ReadableStream = process.stdin,
 ): Promise<Script> {
-  if (path === STANDARD) return parseScript(await textOf(stdin), STDIN_NAME, process.cwd());
+  if (path === STANDARD) return parseScript(await readInput(stdin), STDIN_NAME, process.cwd());
   const text = await readText(path).catch((error: unknown) => {
     throw fileFailure(`Cannot read ${path}`, error);
   });
