@@ -66,7 +66,7 @@ export async function listJobs(
 /** @throws CommandError `KHONSU_UNAVAILABLE` if a command has left out a shard */
 export function requireAllShards({ silent }: Outages, participle: string): void {
   if (silent.length === 0) return;
-  const message = `No response from ${shardList(silent)}, whose jobs may not be ${participle}. Those of any other shard are. Repeat the command once all shards respond`;
+  const message = `No response from ${shardList(silent)}. The jobs of any other shard are ${participle}. Repeat the command once all shards respond`;
   throw new CommandError(message, { code: "KHONSU_UNAVAILABLE" });
 }
 
