@@ -159,7 +159,7 @@ export class AppHost {
     const options: AppSocketOptions = {
       settings,
       limits,
-      socketResultBytesMax: unsentBytesMax(config),
+      unsentBytesMax: unsentBytesMax(config),
       subscriptionLimits: new SubscriptionLimits(limits, systemRuntime.now),
       access,
       users: this.#users,

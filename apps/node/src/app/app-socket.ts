@@ -75,11 +75,12 @@ export class AppSocket {
     };
     this.#subscriptions = new SocketSubscriptions(options, sink);
     this.#forgetWithdrawals = options.users?.onWithdrawal(() => this.#subscriptions.checkOwner());
+    const queuedBytesMax = Math.min(ACCOUNT_BYTES_MAX, options.unsentBytesMax / 2);
     this.#calls = new SocketCalls(
       options,
       this.#subscriptions.mutations,
       this.#subscriptions.send,
-      () => this.#unsent.bytes < ACCOUNT_BYTES_MAX,
+      () => this.#unsent.bytes < queuedBytesMax,
     );
     // While the client is behind, the results of its subscriptions wait for it too.
     backlog.include((writtenBytes) => {

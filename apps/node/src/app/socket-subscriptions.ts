@@ -20,8 +20,8 @@ import type { Subscriber, SubscriptionLimits } from "./subscription-limits.ts";
 
 export interface SubscriptionOptions {
   readonly limits: CallerLimits;
-  /** The maximum size of the results on one socket. It matters for clients, who have no other limits. */
-  readonly socketResultBytesMax: number;
+  /** The node's limit on unsent replies. It also bounds each socket, since clients have no other limits. */
+  readonly unsentBytesMax: number;
   readonly subscriptionLimits: SubscriptionLimits;
   /** The version of the app that serves; undefined until one does. */
   readonly source: () => QuerySource | undefined;
@@ -172,7 +172,7 @@ export class SocketSubscriptions implements Subscriber {
   #resize(number: string, bytes: number): void {
     const result = this.#results.get(number);
     if (result === undefined) return;
-    if (this.resultBytes + bytes - result.bytes > this.#options.socketResultBytesMax)
+    if (this.resultBytes + bytes - result.bytes > this.#options.unsentBytesMax)
       throw new CallError(
         "KHONSU_OVERLOADED",
         "Cannot subscribe: the results of this connection take too much memory",
