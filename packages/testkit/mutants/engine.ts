@@ -83,7 +83,7 @@ const mutants: readonly Mutant[] = [
     trial: inCore("src/engine/cell-binding.test.ts"),
     description: "Tables share a binding although their columns differ in type or nullability.",
     file: source("arrow/schema.ts"),
-    search: "schema.fields.map(describe).join()",
+    search: "JSON.stringify(schema.fields.map(shapeOf))",
     replace: "schema.names.join()",
   },
   {

@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import { type IsolationLevel, list, optional, rowType, type TransactionContext } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { Account, account, accountsOf, allAccounts, openAccounts } from "./accounts.ts";
-import { one } from "./batches.ts";
 import { interleave } from "./interleave.ts";
-import { type Case, type Cases, rejectsWith, run, setUp } from "./steps.ts";
+import { type Case, type Cases, rejectsWith, run } from "./steps.ts";
 import type { SuiteStores } from "./store.ts";
 
 type Step = (tx: TransactionContext) => unknown;
@@ -63,7 +62,7 @@ export const MIXED_WRITE_CASES: Cases = {
       await checkEnsure(stores, openDeclared, write, "repeatable-read");
   },
 
-  "so it does under read committed, and in a table with a working key": async (stores) => {
+  "so it does under read committed, and in a table that its first write has declared": async (stores) => {
     for (const write of [increment(2), deleteRow, upsert])
       await checkEnsure(stores, openDeclared, write, "read-committed");
     for (const write of [increment(2), upsert, append])
@@ -119,7 +118,7 @@ export const MIXED_WRITE_CASES: Cases = {
       await checkEnsure(stores, openDeclared, index("mine"), level);
   },
 
-  "ensure leaves a table the working key of its row writes (TX-44)": async (stores) => {
+  "ensure leaves a table the key of its row writes (TX-44)": async (stores) => {
     const ByN = rowType({ id: new Int32(), n: new Int32() }, { key: "n" });
     const table = (tx: TransactionContext) => tx.table("accounts", ByN);
     await run(
@@ -215,37 +214,17 @@ export const MIXED_WRITE_CASES: Cases = {
     assert.deepEqual(await allAccounts(stores), [account(1), account(2)]);
   },
 
-  "deleting an absent row by another key conflicts with its insert (RW-9)": async (stores) => {
-    const ByN = rowType({ n: new Int32() }, { key: "n" });
-    await run(stores, (tx) => accountsOf(tx).insert(account(1)));
-    await setUp(stores, { x: 0 });
-    const attempts = await interleave(stores, {
-      before: inOrder(
-        (tx) => tx.read("x"),
-        (tx) => accountsOf(tx).insert(account(5, 5)),
-      ),
-      other: inOrder(
-        (tx) => tx.table("accounts", ByN).delete(5),
-        (tx) => tx.write("x", one(1)),
-      ),
-      after: nothing,
-    });
-    assert.equal(attempts, 2);
-  },
-
   "ignore keeps a row with a list that no other transaction has changed": async (stores) => {
     const Tagged = rowType({ id: new Int32(), tags: list(new Int32()) }, { key: "id" });
     const tagged = (tx: TransactionContext) => tx.table("tagged", Tagged);
+    const tag =
+      (id: number, value: number): Step =>
+      (tx) =>
+        tx.upsert("tagged", Tagged.toBatch([{ id, tags: [value] }]));
     await run(stores, (tx) => tx.write("tagged", Tagged.toBatch([1, 2].map((id) => ({ id, tags: [0] })))));
     await interleave(stores, {
-      before: inOrder(
-        ...[1, 2].map(
-          (id): Step =>
-            (tx) =>
-              tagged(tx).update(id, { tags: [9] }),
-        ),
-      ),
-      other: inOrder((tx) => tagged(tx).update(1, { tags: [1] })),
+      before: inOrder((tx) => tx.has("tagged/other"), tag(1, 9), tag(2, 9)),
+      other: inOrder(tag(1, 1)),
       after: nothing,
       options: { isolation: "repeatable-read", onConflict: "ignore" },
     });

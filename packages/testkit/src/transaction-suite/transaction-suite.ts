@@ -24,6 +24,7 @@ import { CONCURRENT_DEFINITION_CASES } from "./tables/concurrent-definition-case
 import { CONSTRAINT_CASES } from "./tables/constraint-cases.ts";
 import { CONVERSION_CASES } from "./tables/conversion-cases.ts";
 import { DEFINITION_CASES } from "./tables/definition-cases.ts";
+import { FIRST_WRITE_CASES } from "./tables/first-write-cases.ts";
 import { PARTITION_CASES } from "./tables/partition-cases.ts";
 import { PARTITION_VALUE_CASES } from "./tables/partition-value-cases.ts";
 import { RANGE_CASES } from "./tables/range-cases.ts";
@@ -58,6 +59,7 @@ export function transactionSuite({ test, open }: TransactionSuiteOptions): void 
     ...LOST_UPDATE_CASES,
     ...MIXED_WRITE_CASES,
     ...DEFINITION_CASES,
+    ...FIRST_WRITE_CASES,
     ...REDEFINITION_CASES,
     ...REPLACE_CASES,
     ...CONCURRENT_DEFINITION_CASES,
