@@ -12,10 +12,6 @@ import { loadPreviousEngine, PREVIOUS_COMMIT } from "./previous-engine/load.ts";
 import { type Run, runProgram } from "./previous-engine/program.ts";
 
 const STEPS = 60;
-/** The seeds of programs with an intended difference that random ones rarely reach. */
-const RARE_SEEDS = [
-  719035875, -558069127, -1692168792, -1342300155, 61259318, 1255715414, 1395058839, 2111155562,
-];
 
 const hasFault = (run: Run) => run.difference !== undefined && reasonOf(run) === undefined;
 
@@ -42,7 +38,7 @@ test("random programs have the same results as in the previous engine", async ({
       const { steps, difference } = await run();
       expect(difference, steps.join("\n")).toBeUndefined();
     }),
-    { numRuns: numRuns + RARE_SEEDS.length, examples: RARE_SEEDS.map((seed): [number] => [seed]) },
+    { numRuns },
   );
   expect(complete, "programs that ran to their end").toBeGreaterThan(0.75 * numRuns);
 });

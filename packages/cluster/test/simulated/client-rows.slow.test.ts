@@ -334,7 +334,6 @@ test("a deletion of a range that declares its table includes the rows that were 
     for (const [name, type] of Object.entries({ indexed: Wide, checked: Checked })) {
       await store.transact((tx) => tx.write(name, Plain.toBatch([rowOf(5, 0), rowOf(7, 0)])));
       const deleted = await store.transact(async (tx) => {
-        await tx.table(name, Plain).delete(0);
         await STEPS.upsertBatch!(tx, name, 5, 3);
         return tx.table(name, type as typeof Wide).deleteRange({ from: [5], to: [8] });
       });

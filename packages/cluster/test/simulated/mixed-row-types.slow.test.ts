@@ -129,6 +129,7 @@ test.each([TABLES_VERSION, LATEST_VERSION])(
   "replace resolves their conflict at feature version %i",
   (version) =>
     inSession(async (store) => {
+      await store.transact((first) => first.defineTable("t", Priced));
       await using tx = store.begin({ onConflict: "replace" });
       await tx.read("t2");
       for (const call of [item(1, 3), priced(3, 4, 5)]) call(tx);
@@ -152,9 +153,14 @@ test("a merge of alternating rows is not sent row by row", () =>
 
 test("rollbacks of wider rows do not convert the others each time", () =>
   inSession(async (store) => {
-    const calls = [1, 2, 3].flatMap((id) => [item(id, id), undone(priced(9, 9, 9))]);
+    await commit(store, [(tx) => tx.defineTable("t", Priced), look]);
+    await commit(store, [look]);
     using converting = vi.spyOn(ClientRows.prototype, "convertedTo");
-    expect((await outcomeOf(store, "absent", calls)).rows).toBe("1,1 2,2 3,3");
+    await commit(
+      store,
+      [1, 2, 3].flatMap((id) => [item(id, id), undone(priced(9, 9, 9))]),
+    );
+    expect(await store.transact((tx) => tx.table("t", Item).count())).toBe(3);
     expect(converting).toHaveBeenCalledOnce();
   }));
 

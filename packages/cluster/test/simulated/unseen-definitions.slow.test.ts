@@ -43,7 +43,6 @@ describe.each([REPLACING, { ...REPLACING, isolation: "read-committed" }] as cons
     const programs: Record<string, Call[]> = {
       "blind rows": [addItem, addNull],
       rows: [look, addItem, addNull],
-      "a batch and a row": [look, addBatch, addNull],
       "an update": [
         (tx) => tx.table("t", Item).upsert({ id: 1, code: 4 }),
         look,

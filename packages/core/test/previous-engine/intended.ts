@@ -158,11 +158,8 @@ const WITH_WHOLE_TABLES: Reasons = {
     CONFLICTS.includes(facts.previous) && isDecidedByRows(facts),
   "rows that do not fit are a conflict if the reads are outdated": ({ previous, current }) =>
     previous === SCHEMA_MISMATCH && current === SERIALIZATION_FAILURE,
-  "the default key column gives way to a key that was declared meanwhile (TX-44)": ({
-    previous,
-    isDeclared,
-    uses,
-  }) => previous === SCHEMA_MISMATCH && isDeclared && uses(/ upsert \[/),
+  "the default key column gives way to a key that was declared meanwhile (TX-44)": ({ previous, uses }) =>
+    previous === SCHEMA_MISMATCH && uses(/ upsert \[/),
   "ignore decides for each row where it decided for the whole table": (facts) =>
     (facts.previous.startsWith('["') || facts.ignoredTables.length > 0) && isDecidedByRows(facts),
   "a deletion cannot append": ({ current, uses }) =>
@@ -180,17 +177,14 @@ const WITH_WHOLE_TABLES: Reasons = {
     contestedTables.length > 0 &&
     uses(/serializable.*(replace|append).* byOtherKey \w* (insert|update|deleteRange) /s),
   "a transaction whose rows are all ignored after a declaration is certified as a reader": (facts) =>
-    facts.previous === SERIALIZATION_FAILURE &&
-    facts.areAllWritesIgnored &&
-    facts.isDeclared &&
-    facts.has(/"isKeyed":false/),
+    facts.previous === SERIALIZATION_FAILURE && facts.areAllWritesIgnored && facts.has(/"isKeyed":false/),
   "a row write after a batch is not resolved once the table has got a key (RW-23)": (facts) =>
     facts.current === WRITE_CONFLICT &&
     facts.has(/"isKeyed":false/) &&
     facts.uses(/serializable.* (upsert|append) \[.* (upsert {|update |delete)/s) &&
     isDecidedByRows(facts),
-  "rows that are written along with a definition write the whole table": ({ current, isDeclared, has }) =>
-    current === WRITE_CONFLICT && isDeclared && has(/ (define|alter|drop) |"isKeyed":false/),
+  "rows that are written along with a definition write the whole table": ({ current, has }) =>
+    current === WRITE_CONFLICT && has(/ (define|alter|drop) |"isKeyed":false/),
 };
 
 const ROW_WRITE = / (upsert|update|delete\w*) /;

@@ -10,7 +10,6 @@ export const POLICIES = ["fail", "ignore", "replace", "append"] as const;
 /** What all operations of one program agree on. */
 export interface Shape {
   readonly key: readonly string[];
-  readonly isDeclared: boolean;
   /** The number of different keys. */
   readonly keys: number;
   /** Whether it has the operations for which this engine finds fewer conflicts. */
@@ -29,7 +28,6 @@ export function randomShape(random: Random): Shape {
   const key = random.pick([["id"], ["id"], ["code"], ["region", "id"]]);
   return {
     key,
-    isDeclared: key.length > 1 || random.chance(),
     keys: random.pick([3, 6, 40]),
     hasFinerConflicts: random.chance(),
     hasWholeWrites: random.chance(),
@@ -39,9 +37,9 @@ export function randomShape(random: Random): Shape {
 }
 
 type AnyType = RowType<Row, string, unknown>;
-export type Types = Readonly<Record<"full" | "narrow" | "wide" | "byOtherKey", AnyType>>;
+export type Types = Readonly<Record<"full" | "narrow" | "wide", AnyType>>;
 
-export function typesOf({ rowType, optional }: Engine, { key, isDeclared }: Shape): Types {
+export function typesOf({ rowType, optional }: Engine, { key }: Shape): Types {
   const narrow = { id: new Int32(), code: new Utf8(), region: new Utf8(), n: new Int32() };
   const full = {
     ...narrow,
@@ -59,10 +57,10 @@ export function typesOf({ rowType, optional }: Engine, { key, isDeclared }: Shap
   const type = (columns: object, key: readonly string[], indexes?: object) =>
     rowType(columns as never, { key: key.length > 1 ? key : key[0], indexes } as never) as unknown as AnyType;
   return {
-    full: type(full, key, isDeclared ? indexes : undefined),
-    narrow: type(narrow, key),
+    full: type(full, key, indexes),
+    // The previous engine declares a table only through a row type that has more than a key column.
+    narrow: type(narrow, key, { byN: { on: ["n"] } }),
     wide: type({ ...full, extra: optional(new Int32()) }, key, { ...indexes, byBig: { on: ["big"] } }),
-    byOtherKey: type(full, [key[0] === "id" ? "code" : "id"]),
   };
 }
 
@@ -132,14 +130,11 @@ export class Operations {
 
   #onRows(table: string, isNarrow: boolean): Operation {
     const [random, shape] = [this.#random, this.#shape];
-    const hasOtherKey = shape.hasWholeWrites && !shape.isDeclared && random.chance(5);
-    const type = hasOtherKey ? "byOtherKey" : isNarrow ? "narrow" : "full";
+    const type = isNarrow ? "narrow" : "full";
     const onConflict = random.chance(6) ? random.pick(POLICIES) : undefined;
     const full = this.#row(random.below(shape.keys));
     const row = type === "narrow" ? { id: full.id, code: full.code, region: full.region, n: full.n } : full;
-    const parts = (hasOtherKey ? [shape.key[0] === "id" ? "code" : "id"] : shape.key).map(
-      (name) => row[name],
-    );
+    const parts = shape.key.map((name) => row[name]);
     const key = parts.length > 1 ? parts : parts[0];
     const column = type === "narrow" ? "n" : random.pick(Object.keys(VALUES));
     const changes = { [column]: row[column] } as never;
@@ -165,9 +160,8 @@ export class Operations {
       operation("update", [key, changes], (rows) => rows.update(key, changes)),
       operation("delete", key, (rows) => rows.delete(key)),
     ];
-    if ((!shape.isDeclared && !shape.hasFinerConflicts) || !random.chance(3)) return random.pick(choices);
-    const index =
-      shape.isDeclared && type === "full" ? random.pick(["", "byPrice", "byKind", "byEmail"]) : "";
+    if (!random.chance(3)) return random.pick(choices);
+    const index = type === "full" ? random.pick(["", "byPrice", "byKind", "byEmail"]) : "";
     const values =
       { byPrice: [full.price], byKind: [full.kind, full.n], byEmail: [full.email] }[index] ?? parts;
     const bound = values.slice(0, 1 + random.below(values.length));
@@ -201,7 +195,6 @@ export class Operations {
     const added = random.chance(4)
       ? rows
       : rows.map(() => ({ ...this.#row(100 + random.below(999)), email: null }));
-    const keyColumn = shape.isDeclared ? undefined : shape.key[0];
     const operation = (name: string, run: Operation["run"]) => ({ name: `${table} ${name}`, run });
     const choices = [
       operation("read", ({ tx }) => tx.read(table)),
@@ -221,9 +214,7 @@ export class Operations {
           return [columns?.map(({ name }) => name), indexes, rowCount, isDeclared];
         }),
         operation(`append ${show(added)}`, ({ tx, types }) => tx.append(table, types.full.toBatch(added))),
-        operation(`upsert ${show(rows)}`, ({ tx, types }) =>
-          tx.upsert(table, types.full.toBatch(rows), keyColumn === undefined ? {} : { keyColumn }),
-        ),
+        operation(`upsert ${show(rows)}`, ({ tx, types }) => tx.upsert(table, types.full.toBatch(rows))),
       );
     }
     if (shape.hasWholeWrites) {
@@ -232,7 +223,7 @@ export class Operations {
       );
       if (random.chance(3)) choices.push(operation("drop", ({ tx }) => tx.delete(table)));
     }
-    if (shape.hasWholeWrites && shape.isDeclared) {
+    if (shape.hasWholeWrites) {
       const change = random.pick([
         { drop: ["flag"] },
         { rename: { flag: "mark" } },

@@ -147,13 +147,13 @@ export async function runRows(random: Random, options: TransactionOptions, count
 }
 
 /**
- * Rows have names from the first change by key after the table was written whole. Undefined: that depends on
- * whether a row to delete existed.
+ * Rows have names once the table is declared, which its first change by key does. Undefined: that depends on
+ * whether the table existed for a deletion of a row.
  */
 function namesAfter(ops: readonly RowOp[], before: boolean | undefined): boolean | undefined {
   let hasNames = before;
   for (const { kind } of ops) {
-    if (kind === "replace" || kind === "remove") hasNames = false;
+    if (kind === "remove") hasNames = false;
     else if (kind === "put") hasNames = true;
     else if (kind === "delete" && hasNames === false) hasNames = undefined;
   }

@@ -11,6 +11,7 @@ import {
   hasSetNull,
   isSameKeyName,
   layoutOf,
+  ownKeyOf,
   PARTITION_PREFIX,
   type PartitionLayout,
   type SomeRowType,
@@ -167,14 +168,18 @@ export class ClusterTables implements TableStore, HandleStore {
     return metadata;
   }
 
-  needsDeclaration(name: string, { hasOnlyKey }: SomeRowType): boolean {
+  needsDeclaration(name: string, { hasOnlyKey, keyColumn }: SomeRowType): boolean {
     const { host, tables, writes } = this.#state;
     if (!tables.isKnown(name) && writes.get(name)?.ownsDefinition !== true) {
       if (!host.known.declared.has(name)) this.#operation.awaited("peek", () => tables.peek(name));
       if (host.known.declared.has(name)) return false;
     }
     if (this.declared(name) !== undefined) return false;
-    return !hasOnlyKey || this.#operation.awaited("version", () => tables.keepsDefinitions(name));
+    if (!hasOnlyKey) return true;
+    // TB-34: a working key is declared once the shard refuses the write. Unlike a declaration within this
+    // transaction, that fetches no rows.
+    if (ownKeyOf(tables.known(name)) === keyColumn && writes.get(name)?.ownsDefinition !== true) return false;
+    return this.#operation.awaited("version", () => tables.keepsDefinitions(name));
   }
 
   declare(change: () => MaybePromise<void>): void {
