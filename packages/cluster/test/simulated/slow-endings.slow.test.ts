@@ -122,7 +122,7 @@ test.each(CASES)("a slow transaction that reads %s and %s", (read, ending) =>
       for (const step of steps) await step(tx);
     };
     const error = await besideWriters(cluster, [writeRows], body, { ...options, maxRetries: 5 });
-    if (steps.includes(writeDuplicates)) expect(error).toMatchObject({ code: "KHONSU_KEY_COLUMN_DUPLICATE" });
+    if (steps.includes(writeDuplicates)) expect(error).toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
     else expect(error).toBe(steps.includes(fail) ? OWN_ERROR : undefined);
   }),
 );
