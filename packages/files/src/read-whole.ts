@@ -1,4 +1,4 @@
-/** Reads a file as one batch. Its types come from all rows, or from the table that the rows are written to. */
+/** Reads a file as one batch. Its types come from all rows, or from the table that gets the rows. */
 import { buffer } from "node:stream/consumers";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, ownSchema, widestSchema } from "@khonsu/core/values";

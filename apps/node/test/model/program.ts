@@ -1,7 +1,10 @@
 /** The seeded programs of the model test. */
 import type { Random } from "@khonsu/testkit/values";
 
-/** `declared` has a definition with indexes and one of `KEYS`. `plain` has none, and is used by `id`. */
+/**
+ * `declared` has a definition with indexes and one of `KEYS`. `plain` is used by `id`, and has none until
+ * a row is written.
+ */
 export const TABLES = ["t/declared", "t/plain"] as const;
 
 export type TableName = (typeof TABLES)[number];
@@ -249,7 +252,6 @@ export function generateProgram(
   });
   const race = (table: TableName): Action => {
     const id = random.below(IDS);
-    // The first write to a plain value conflicts only if it changes the row, so each `u` is new.
     const put = (): Step => ({ table, kind: "put", row: { ...row(id), u: `r${races++}` } });
     return {
       kind: "race",

@@ -111,6 +111,7 @@ class Run {
   }
 
   async perform(action: Action, readsWhole: boolean): Promise<void> {
+    if (needsFixedColumns(action)) await this.#transact((tx) => tx.defineTable("t/plain", { key: "id" }));
     if (action.kind === "transaction") await this.#transaction(action);
     else if (action.kind === "snapshot") await this.#takeSnapshot(action);
     else if (action.kind === "race") await this.#race(action);
@@ -265,7 +266,7 @@ class Run {
 
   async #columnRace({ table, refused, writers }: Extract<Action, { kind: "column race" }>): Promise<void> {
     const subject = this.#subject;
-    const isDeclared = table === "t/declared";
+    const isIndexed = table === "t/declared";
     if (this.#isCopied(table)) await this.#convert({ kind: "partitioned", partitions: 4 });
     const open = [];
     for (const { steps, isolation } of writers) {
@@ -276,8 +277,8 @@ class Run {
     }
     await this.#commitAfterRefusals(refused, async (tx) => {
       const filled = withExtra((await tx.read(table))!, FILLED);
-      const definition = { schema: new Schema([EXTRA]), key: KEYS[this.#values.keyKind] };
-      if (isDeclared) await tx.defineTable(table, definition, { reuseNames: true });
+      const key = isIndexed ? KEYS[this.#values.keyKind] : "id";
+      await tx.defineTable(table, { schema: new Schema([EXTRA]), key }, { reuseNames: true });
       tx.write(table, filled);
     });
     for (const tx of open) await subject.settle(tx.commit());
@@ -289,11 +290,8 @@ class Run {
       const extras = (await subject.settle(reading)).rows.map(({ id, extra }) => ({ id, extra }));
       assert.deepEqual(extras, expected);
     }
-    await this.#transact(async (tx) =>
-      isDeclared
-        ? tx.alterTable(table, { drop: [EXTRA.name], dropIndexes: ["byK"] })
-        : tx.write(table, withoutExtra((await tx.read(table))!)),
-    );
+    const dropIndexes = isIndexed ? ["byK"] : [];
+    await this.#transact((tx) => tx.alterTable(table, { drop: [EXTRA.name], dropIndexes }));
   }
 
   async #replaceLive(step: Step | undefined): Promise<void> {
@@ -381,6 +379,8 @@ class Run {
     for (const batch of (await this.#subject.download?.(step.table)) ?? []) {
       assert.deepEqual(this.#values.check(batch), this.#model.rows(step.table));
     }
+    // The table loses its definition, so that further batches, statements and first writes meet it without.
+    if (step.table === "t/plain") await this.#transact((tx) => undeclare(tx, step.table));
   }
 
   async #restart(): Promise<void> {
@@ -423,4 +423,19 @@ class Run {
       }
     }
   }
+}
+
+async function undeclare(tx: TransactionContext, table: TableName): Promise<void> {
+  const rows = (await tx.read(table))!;
+  tx.delete(table);
+  tx.write(table, rows);
+}
+
+/**
+ * A write that declares its table adds the columns of its row type, and conflicts with any other writer. The
+ * actions that expect a refusal for a missing column, or the verdict on one row, need a declared table.
+ */
+function needsFixedColumns(action: Action): boolean {
+  if ("steps" in action) return action.steps.some(({ kind }) => kind === "refused");
+  return action.kind === "race" || action.kind === "refusals" || action.kind === "column race";
 }

@@ -16,7 +16,13 @@ import { GUARDS_VERSION, TABLES_VERSION, WIDENING_VERSION } from "./feature-vers
 import { footprintBeside } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";
 import type { Refusal } from "./refusal.ts";
-import { conflictingRows, type DroppedRows, isOutdated, type RowsOperation } from "./row-conflicts.ts";
+import {
+  conflictingRows,
+  type DroppedRows,
+  isOutdated,
+  isRedefinedAfter,
+  type RowsOperation,
+} from "./row-conflicts.ts";
 import { RowError } from "./row-error.ts";
 import type { RowsChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";
@@ -313,7 +319,10 @@ function certifyRows(
     const { deleted, isReadBack, onConflict } = step;
     const isSeen = isReadBack && transaction.isolation === "serializable";
     const decision = decideConflict(onConflict, deleted === undefined ? "put" : "delete", isSeen);
-    if (decision === "abort") return conflict("write-write", key, context);
+    const isRefused =
+      decision === "abort" ||
+      (decision === "drop" && isRedefinedAfter(context.versions, transaction, key, step));
+    if (isRefused) return conflict("write-write", key, context);
     if (decision === "drop") dropped.push({ key, step: number, rows });
   }
   return undefined;

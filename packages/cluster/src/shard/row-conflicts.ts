@@ -234,6 +234,23 @@ export function conflictingRows(
 }
 
 /**
+ * RW-4: whether the table has got another definition since the baseline of a step. Such a commit counts as a
+ * write of every row, so `ignore` would drop rows that nobody else has written. It is false for the
+ * transactions of clients before 0.6.0, which keep that verdict.
+ */
+export function isRedefinedAfter(
+  versions: Versions,
+  { declaresKeys, snapshot }: ShardTransaction,
+  key: string,
+  { baseline }: RowsStep,
+): boolean {
+  if (declaresKeys !== true || baseline === undefined) return false;
+  const since = baseline === "snapshot" ? snapshot : sinceVersion(versions, key, baseline);
+  const definition = versions.newest(key)?.value?.definition;
+  return since === undefined || versions.at(key, since)?.value?.definition !== definition;
+}
+
+/**
  * The timestamp after which a change conflicts with a write that is based on a version of the table.
  * Undefined: the table was changed after that version and below the GC threshold, where replicas may have
  * purged the changes.

@@ -14,6 +14,7 @@ import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { RowReads } from "../isolation/row-tracker.ts";
 import type { Version } from "../isolation/version-chain.ts";
 import { ANY_COMMIT, ensuredAt } from "../isolation/write-set.ts";
+import { isDefinedAlike } from "./redefinition.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /** Under read committed, moves the baselines of a row past the versions that have not changed it. */
@@ -29,7 +30,9 @@ export function pastReplacements(
   const since = Math.min(row, table);
   if (timestamp <= since || ensuredAt(state.active, newest.chain) > since) return baselines;
   // A table that was replaced after its last read conflicts with all rows (RW-4).
-  if (timestamp > table && versionSeenAt(state, newest, table)?.value instanceof Table) return baselines;
+  const seen = timestamp > table ? versionSeenAt(state, newest, table)?.value : undefined;
+  if (seen instanceof Table)
+    return isDefinedAlike(seen, newest.value) ? baselines : { row, table, isSuspected: true };
   // Any read of a plain value protects all its rows, but no policy applies to one that was not returned.
   const isChecked = key !== null && (row !== ANY_COMMIT || onConflict === "fail");
   const change = isChecked && hasChanged(state, newest, keyColumn, key, since);

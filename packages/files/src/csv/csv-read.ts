@@ -1,6 +1,6 @@
 /**
- * Reads CSV as RecordBatches. An empty cell is null, and a quoted empty cell is empty text. The separator, the
- * header, and the form of numbers and dates are detected from the file.
+ * Reads CSV as RecordBatches. An empty cell is null, and a quoted empty cell is empty text. The separator,
+ * the header, and the form of numbers and dates are detected from the file.
  */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type Cells, MISSING } from "../text/cells.ts";

@@ -10,8 +10,8 @@ export type TextSource = AsyncIterable<Uint8Array> | (() => AsyncIterable<Uint8A
 
 /**
  * The origin of the types. If a user specifies a number type, 007 becomes 7 and a long fraction is rounded.
- * The types of a table come from earlier rows; they reject both, since the conversion would change the content
- * of the file.
+ * The types of a table come from earlier rows; they reject both, since the conversion would change the
+ * content of the file.
  */
 export type SchemaOwner = "user" | "key";
 

@@ -84,6 +84,32 @@ export const FIRST_WRITE_CASES: Cases = {
       }
   },
 
+  "RW-4: ignore drops no row for a commit that has declared the table or added an index": async (stores) => {
+    const Indexed = rowType(COLUMNS, { key: "sku", indexes: { byId: { on: ["id"] } } });
+    const bySku = (row: typeof LAMP) => (tx: TransactionContext) =>
+      tx.upsert("items", Item.toBatch([row]), { keyColumn: "sku" });
+    const schedules: readonly (readonly [start: Call, other: Call, write: Call])[] = [
+      [bySku(LAMP), (tx) => items(tx).upsert(LAMP), bySku(DESK)],
+      [
+        (tx) => items(tx).upsert(LAMP),
+        (tx) => tx.defineTable("items", Indexed),
+        (tx) => items(tx).upsert(DESK),
+      ],
+    ];
+    for (const [start, other, write] of schedules)
+      for (const isolation of ["read-committed", "repeatable-read"] as const) {
+        await startWith(stores, start);
+        await run(stores, start);
+        await interleave(stores, {
+          before: async (tx) => void (await items(tx).get("desk")),
+          other: async (tx) => void (await other(tx)),
+          after: async (tx) => void (await write(tx)),
+          options: { isolation, onConflict: "ignore" },
+        });
+        assert.deepEqual(await skus(stores), ["desk", "lamp"], `${isolation}, ${other}`);
+      }
+  },
+
   "TB-34: the column of an upsert gives a table no key": async (stores) => {
     const bySku: Call = (tx) => tx.upsert("items", Item.toBatch([LAMP]), { keyColumn: "sku" });
     await startWith(stores, bySku);
