@@ -25,4 +25,5 @@ async function scan(flags: ScanFlags): Promise<void> {
   await using store = await openStore(flags, { readOnly: true });
   const batches = flags.keys ? [await scanKeys(store, flags)] : await scanRows(store, flags);
   await writeBatches(flags.output, batches, { ...flags, escapesFormulas: flags.escapeFormulas });
+  if (store.lacksData === true) process.exitCode = 1;
 }

@@ -11,9 +11,10 @@ import type { Terminal } from "./terminal.ts";
 type Step = ((terminal: Terminal) => unknown) & { readonly commands?: readonly string[] };
 
 /** Runs commands of the manual in one shell, and checks their output. */
-function run(script: string | readonly string[], output: RegExp): Step {
+function run(script: string | readonly string[], output: RegExp, status = 0): Step {
   const commands = [script].flat();
-  const step = async (t: Terminal) => expect(await t.run(commands.join("\n")), commands[0]).toMatch(output);
+  const text = commands.join("\n") + (status === 0 ? "" : ` && exit 9 || test $? = ${status}`);
+  const step = async (t: Terminal) => expect(await t.run(text), commands[0]).toMatch(output);
   return Object.assign(step, { commands });
 }
 
@@ -161,7 +162,7 @@ export const WALKS: Readonly<Record<string, readonly Step[]>> = {
 
   "an unreadable table": [
     async (t) => renameSync(await unpacked("altered tables", t.path(".")), t.path("data")),
-    run("khonsu backup saved.khonsu --dir ./data --skip-unreadable", /skipped "goods"/),
+    run("khonsu backup saved.khonsu --dir ./data --skip-unreadable", /skipped "goods"/, 1),
     run(
       "khonsu backup saved.khonsu --dir ./data --skip-unreadable --column-types 'goods=sku: int32, price: float64'",
       /^(?!.*skipped "goods")/s,

@@ -74,7 +74,8 @@ test("a damaged entry is named by the status, and by a command that reads the fo
     const text = readFileSync(join(logs, name), "latin1");
     writeFileSync(join(logs, name), text.replaceAll("the damaged key", "the dAmaged key"), "latin1");
   }
-  const { stdout, stderr } = await runKhonsu("scan", "--keys", "--dir", folder);
+  const { status, stdout, stderr } = await runKhonsu("scan", "--keys", "--dir", folder);
+  expect(status).toBe(1);
   expect(stderr).toMatch(/the log of shard 0 is damaged at entry \d+\. ALL ITS LATER CHANGES ARE MISSING/);
   expect(stdout).toContain("before");
   expect(await runKhonsu("backup", `${folder}.khonsu`, "--dir", folder)).toMatchObject({ status: 1 });
