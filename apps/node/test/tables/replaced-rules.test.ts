@@ -43,6 +43,14 @@ inEachStore((it) => {
     );
   };
 
+  test("a load with a primary key drops no unique index", async () => {
+    await it.sql("create table people (id int primary key, name text unique)");
+    const load = (flags: object) => it.put("people", WITHOUT_FIRST, { primaryKey: ["id"], ...flags });
+    await expect(load({})).rejects.toThrow(/would lose the unique index .* Add --unique name/);
+    await load({ unique: [{ name: "name", on: ["name"] }] });
+    expect(await it.rows("people")).toHaveLength(2);
+  });
+
   test.each<[string, (cascade: boolean) => Promise<unknown>]>([
     ["put", (cascade) => it.put("shops", WITHOUT_FIRST, { cascade })],
     ["put --primary-key", (cascade) => it.put("shops", WITHOUT_FIRST, { cascade, primaryKey: ["id"] })],

@@ -64,11 +64,10 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
       ["strict", "word: utf8 not null"],
     ] as const) {
       await must("put", key, words, "--schema", `id: int32, ${schema}`);
-      if (key === "strict")
-        await transact(async (tx) => tx.upsert(key, (await tx.read(key))!, { keyColumn: "word" }));
+      if (key === "strict") await transact(async (tx) => tx.defineTable(key, { key: "word" }));
       await must("put", key, words, "--upsert", "--key-column", "word");
       const { stderr } = await run("put", key, words, "--append");
-      expect(stderr).toMatch(key === "loose" ? /2 rows, committed/ : /KHONSU_KEY_COLUMN_DUPLICATE/);
+      expect(stderr).toMatch(key === "loose" ? /2 rows, committed/ : /KHONSU_CONSTRAINT_VIOLATED/);
       expect((await described(key))?.rowCount).toBe(key === "loose" ? 4 : 2);
       await must("delete", key);
     }
@@ -109,7 +108,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
   test("put --upsert merges by the key of a program, and not by a column id beside it", async () => {
     const schema = ["--schema", "id: int32, email: utf8"];
     await must("put", "logins", file("home.csv", "id,email\n7,home@example.org\n"), ...schema);
-    await transact(async (tx) => tx.upsert("logins", (await tx.read("logins"))!, { keyColumn: "email" }));
+    await transact(async (tx) => tx.defineTable("logins", { key: "email" }));
     await must("put", "logins", file("work.csv", "id,email\n7,work@example.org\n"), "--upsert");
     expect(await described("logins")).toMatchObject({ key: ["email"], rowCount: 2 });
     await must("delete", "logins");

@@ -1,5 +1,6 @@
 /** Decides what the flags that declare a table mean for one that exists. A load never drops a rule. */
 import { isDeepStrictEqual } from "node:util";
+import type { TableDefinition } from "@khonsu/core/tables";
 import { matchNames } from "@khonsu/files/internal";
 import { CommandError } from "../../failure.ts";
 import type { TableFlags } from "../../flags/table-flags.ts";
@@ -44,6 +45,22 @@ export function checkDeclared(key: string, { definition }: StoredTable, flags: T
     isDeepStrictEqual(partitionBy, partitioning?.by) &&
     (partitions ?? partitioning?.count) === partitioning?.count;
   if (partitionBy !== undefined && !isSame) throw wouldDropRules(key, "other partitions");
+}
+
+/** @throws CommandError `KHONSU_INVALID_OPTION` if the new definition lacks a unique index of the stored one */
+export function keepUniqueIndexes(
+  key: string,
+  stored: TableDefinition | undefined,
+  wanted: TableDefinition,
+): void {
+  const kept = [wanted.key, ...wanted.indexes.filter(({ unique }) => unique).map(({ on }) => on)];
+  const lost = stored?.indexes.find(
+    ({ on, unique }) => unique && !kept.some((columns) => columns.every((name) => on.includes(name))),
+  );
+  if (lost === undefined) return;
+  const advice = `Add --unique ${lost.on.join(",")}, or drop the index first with khonsu sql`;
+  const message = `Cannot give ${JSON.stringify(key)} a new definition: it would lose the unique index ${JSON.stringify(lost.name)}. ${advice}`;
+  throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
 }
 
 export function wouldDropRules(key: string, change: string): CommandError {

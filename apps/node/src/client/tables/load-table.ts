@@ -34,7 +34,14 @@ import { columnsOf, type StoredTable, storedTable } from "../../tables/stored-co
 import { lacksStore } from "../open-store.ts";
 import type { StoreClient } from "../store-client.ts";
 import { CascadeGuard } from "./cascade-guard.ts";
-import { checkDeclared, hasRules, namedColumns, withStoredNames, wouldDropRules } from "./kept-definition.ts";
+import {
+  checkDeclared,
+  hasRules,
+  keepUniqueIndexes,
+  namedColumns,
+  withStoredNames,
+  wouldDropRules,
+} from "./kept-definition.ts";
 import { explainRefusal, type RefusedLoad } from "./load-refusal.ts";
 import type { LocatedRows } from "./refused-rows.ts";
 import { DEFAULT_KEY, targetTable } from "./target-table.ts";
@@ -284,12 +291,11 @@ async function commit(store: StoreClient, checkedRows: CheckedRows): Promise<Loa
     if (adds !== undefined && how.primaryKey !== undefined)
       await tx.defineTable(key, tableOptions(how, await newColumns(tx, key, rows.schema))!);
     // The table may have got a rule since it was looked up.
-    if (
-      options.mode === "replace" &&
-      !how.ifAbsent &&
-      hasRules(await internalsOf(tx).batchTable!(key).metadata())
-    )
-      throw wouldDropRules(key, "a new definition");
+    if (options.mode === "replace" && !how.ifAbsent) {
+      const replaced = await internalsOf(tx).batchTable!(key).metadata();
+      if (hasRules(replaced)) throw wouldDropRules(key, "a new definition");
+      keepUniqueIndexes(key, replaced?.definition, definition!);
+    }
     const writeRows = async () => rows.writeIn(tx, options);
     // With --if-absent there are no old rows, or the commit fails for that reason.
     await (how.ifAbsent ? writeRows() : cascades.run(tx, writeRows, newKeysIn(checkedRows)));
