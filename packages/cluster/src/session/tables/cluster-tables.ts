@@ -30,6 +30,7 @@ import { SET_NULL_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { waitingFor } from "../confinement.ts";
 import { valueOfTable } from "../partitions/table-values.ts";
+import { onlyRowsOf } from "../write-intent.ts";
 import { addRows } from "./added-rows.ts";
 import { committedTables } from "./list-tables.ts";
 import { awaitLocalSnapshot, localTable } from "./local-table.ts";
@@ -170,15 +171,19 @@ export class ClusterTables implements TableStore, HandleStore {
 
   needsDeclaration(name: string, { hasOnlyKey, keyColumn }: SomeRowType): boolean {
     const { host, tables, writes } = this.#state;
-    if (!tables.isKnown(name) && writes.get(name)?.ownsDefinition !== true) {
-      if (!host.known.declared.has(name)) this.#operation.awaited("peek", () => tables.peek(name));
+    const write = writes.get(name);
+    if (!tables.isKnown(name) && write?.ownsDefinition !== true) {
+      // If the table was dropped, its shard refuses rows by a primary key, but not those that follow a batch.
+      const followsBatch = write !== undefined && onlyRowsOf(write.intent)?.keyColumn !== keyColumn;
+      if (!host.known.declared.has(name) || (followsBatch && !tables.hasSeen(name)))
+        this.#operation.awaited("peek", () => tables.peek(name));
       if (host.known.declared.has(name)) return false;
     }
     if (this.declared(name) !== undefined) return false;
     if (!hasOnlyKey) return true;
     // TB-34: a working key is declared once the shard refuses the write. Unlike a declaration within this
     // transaction, that fetches no rows.
-    if (ownKeyOf(tables.known(name)) === keyColumn && writes.get(name)?.ownsDefinition !== true) return false;
+    if (ownKeyOf(tables.known(name)) === keyColumn && write?.ownsDefinition !== true) return false;
     return this.#operation.awaited("version", () => tables.keepsDefinitions(name));
   }
 

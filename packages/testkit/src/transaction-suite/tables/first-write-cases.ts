@@ -84,6 +84,21 @@ export const FIRST_WRITE_CASES: Cases = {
       }
   },
 
+  "TB-34: a row that follows a batch declares a table that another client has dropped": async (stores) => {
+    const batches: readonly Call[] = [
+      (tx) => tx.write("items", Item.toBatch([LAMP])),
+      (tx) => tx.append("items", Item.toBatch([LAMP])),
+      (tx) => tx.upsert("items", Item.toBatch([LAMP]), { keyColumn: "sku" }),
+    ];
+    for (const batch of batches) {
+      await startWith(stores, (tx) => items(tx).upsert(LAMP));
+      await run(stores, (tx) => items(tx).get("lamp"));
+      await stores.settle(stores.second.transact((tx) => tx.delete("items")));
+      await run(stores, (tx) => void [batch(tx), items(tx).upsert(DESK)]);
+      assert.deepEqual((await describe(stores))!.key, ["sku"], String(batch));
+    }
+  },
+
   "RW-4: ignore drops no row for a commit that has declared the table or added an index": async (stores) => {
     const Indexed = rowType(COLUMNS, { key: "sku", indexes: { byId: { on: ["id"] } } });
     const bySku = (row: typeof LAMP) => (tx: TransactionContext) =>
