@@ -305,6 +305,18 @@ test("a full disk rejects new rows but allows deletes", async () => {
   expect(await all(db)).toEqual([flight(1)]);
 });
 
+test("a full disk allows a delete that declares the table, but no insert that does", async () => {
+  let isFull = false;
+  const refusal = () => (isFull ? new KhonsuError("KHONSU_STORAGE_FULL", "full") : undefined);
+  await using db = await Khonsu.open({ storage: { write: () => {}, refusal } });
+  await db.transact((tx) => tx.write("flights", Flight.toBatch([flight(1), flight(2)])));
+  isFull = true;
+  const adding = db.transact((tx) => tx.table("flights", Flight).upsert(flight(3)));
+  await expect(adding).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
+  await db.transact((tx) => tx.table("flights", Flight).delete(2));
+  expect(await all(db)).toEqual([flight(1)]);
+});
+
 test("a transaction sees its own changes through another key column", async () => {
   await using db = await airport(1);
   const ByDelay = new RowType<ReturnType<typeof flight>, "delay">(Flight.schema, "delay");

@@ -4,6 +4,7 @@ import { RowList } from "@khonsu/core/tables";
 import { decodeBatches } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import type { KeyOperation, Write } from "../shard/transaction.ts";
+import type { ShardValue } from "../shard/values/shard-value.ts";
 
 /** The approximate memory overhead of a write, excluding its key and rows. */
 const WRITE_BYTES = 512;
@@ -24,21 +25,29 @@ export function writtenBytes(writes: readonly Write[]): number {
 
 /** The first of the writes that adds data to the shard. */
 export function firstAddition(writes: readonly Write[], { versions }: ShardStateMachine): Write | undefined {
-  return writes.find((write) => addsData(write, versions.newest(write.key)?.value?.byteLength));
+  return writes.find((write) => addsData(write, versions.newest(write.key)?.value));
 }
 
-/** @param storedBytes the size of the key's value; undefined if it has none */
-function addsData({ key, operation }: Write, storedBytes: number | undefined): boolean {
+function addsData({ definition, key, operation }: Write, stored: ShardValue | undefined): boolean {
   if (isSystemTable(key)) return isJobTable(key) && writtenRows(operation).some(holdsNewJob);
   switch (operation.kind) {
     case "rows":
       return operation.steps.some(({ put }) => put !== undefined);
     case "merge":
-      // An app declares its tables before it serves.
-      return storedBytes !== undefined || operation.steps.some(({ change }) => change === undefined);
-    case "put":
+      // An app declares its tables before it serves, and a deletion of rows needs a declared table (TB-34).
+      return stored?.definition !== undefined || operation.steps.some(({ change }) => change === undefined);
+    case "put": {
+      const storedBytes = stored?.byteLength ?? 0;
+      // A deletion that declares its table writes the remaining rows, which padding may make no smaller.
+      if (
+        definition !== undefined &&
+        stored?.definition === undefined &&
+        operation.value.length <= storedBytes
+      )
+        return false;
       // DELETE in a table without a key writes the remaining rows, and TRUNCATE writes none.
-      return operation.value.length >= (storedBytes ?? 0) && !isEmptyTable(operation.value);
+      return operation.value.length >= storedBytes && !isEmptyTable(operation.value);
+    }
     case "delete":
     case "ensure":
       return false;

@@ -49,6 +49,7 @@ test("with both followers full, a shard accepts only what adds no data, until on
     const [leader, ...followers] = await roles(cluster);
     const run = (body: (tx: ClusterTransaction) => unknown) => outcome(cluster, leader, body);
     await run((tx) => tx.write("keyless", rows(100)));
+    await run((tx) => tx.write("undeclared", Row.toBatch([{ id: 1 }, { id: 2 }])));
     await run((tx) => tx.defineTable("keyed", Row));
     await run((tx) => tx.table("keyed", Row).insert({ id: 1 }));
     await fill(cluster, ...followers);
@@ -61,6 +62,8 @@ test("with both followers full, a shard accepts only what adds no data, until on
     expect(await run((tx) => tx.write("empty", rows(0)))).toBe("done");
     expect(await run((tx) => tx.defineTable("new", Row))).toBe("done");
     expect(await run((tx) => tx.table("keyed", Row).delete(1))).toBe("done");
+    expect(await run((tx) => tx.table("undeclared", Row).insert({ id: 3 }))).toBe(FULL);
+    expect(await run((tx) => tx.table("undeclared", Row).delete(1))).toBe("done");
     expect(await run((tx) => tx.append("keyed/khonsu.calls.v2", rows(1)))).toBe("done");
     expect(await run((tx) => [tx.delete("keyless"), tx.ensure(EVEN)])).toBe("done");
     await fill(cluster, followers[0]);

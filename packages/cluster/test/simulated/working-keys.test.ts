@@ -32,10 +32,14 @@ function items(rows: readonly (readonly [sku: string | null, id: number])[]): Re
 const many = items(Array.from({ length: 4100 }, (_, i) => [`many ${i}`, 10 + i] as const));
 
 /** A shard that stores no definitions gets the writes of 0.5.0, which leave a working key. */
-function afterUpgrade(rows: RecordBatch, check: (session: ClusterSession) => Promise<void>): Promise<void> {
+function afterUpgrade(
+  rows: RecordBatch,
+  check: (session: ClusterSession) => Promise<void>,
+  isFull = false,
+): Promise<void> {
   let oldest = ROWS_VERSION;
   const featureVersionOf = (node: number) => (node === 3 ? oldest : LATEST_VERSION);
-  return inCluster({ shards: 1, featureVersionOf }, async (cluster) => {
+  return inCluster({ shards: 1, featureVersionOf, measuresRoom: isFull }, async (cluster) => {
     const { runtime } = cluster;
     const before = cluster.node(1).session();
     await runtime.settle(before.transact((tx) => tx.write("items", rows)));
@@ -43,6 +47,7 @@ function afterUpgrade(rows: RecordBatch, check: (session: ClusterSession) => Pro
     oldest = LATEST_VERSION;
     await runtime.settle(cluster.start(3));
     await cluster.until(() => cluster.isServing(3));
+    if (isFull) for (const node of cluster.ids) cluster.shortages.set(node, "it has no room");
     await runtime.elapse(6000);
     await runtime.settle(check(cluster.node(2).session()));
     expect(cluster.problems).toEqual([]);
@@ -98,4 +103,16 @@ test("a working key with a null becomes no primary key, and its rows stay", () =
         isDeclared: false,
       });
     },
+  ));
+
+test("full nodes still delete rows by a working key", () =>
+  afterUpgrade(
+    items([["lamp", 1]]),
+    async (session) => {
+      const adding = session.transact((tx) => tx.append("items", items([["desk", 2]])));
+      await expect(adding).rejects.toMatchObject({ code: "KHONSU_STORAGE_FULL" });
+      await session.transact((tx) => tx.table("items", Item).delete("lamp"));
+      expect(await skusOf(session)).toEqual([]);
+    },
+    true,
   ));

@@ -5,13 +5,20 @@ import { RowBuffer } from "../engine/row-buffer.ts";
 import { batchOfValue, NEWEST } from "../engine/value.ts";
 import { hasNewJob, isJobTable, isSystemTable } from "../system-tables.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { isAddition, MergeOperation } from "../transaction/merge-operation.ts";
+import { isAddition, MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 import { toBatch } from "../values/stored-value.ts";
 
 export function addsData({ key, operation }: Entry): boolean {
   if (isSystemTable(key)) return isJobTable(key) && addsJob(operation);
-  if (operation instanceof RowBuffer) return operation.rows.some(({ cells }) => cells !== undefined);
+  if (operation instanceof RowBuffer) return addsRows(operation);
+  if (operation instanceof MergeOperation) return operation.steps.some(addsRows);
   return operation.kind === "put" || operation.kind === "merge";
+}
+
+/** A deletion through a row type may first have to declare its table (TB-34). */
+function addsRows(step: MergeStep): boolean {
+  if (step instanceof RowBuffer) return step.rows.some(({ cells }) => cells !== undefined);
+  return !("change" in step && step.change.kind === "define" && step.change.isImplicit === true);
 }
 
 function addsJob(operation: Entry["operation"]): boolean {
