@@ -269,7 +269,7 @@ describe("the current key of a scan", () => {
       await change(5);
       await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
       expect(traffic.requests.at(-1)).toHaveProperty("validation.reads.length", 1024);
-    }));
+    }, VALIDATING_VERSION));
 
   test("is not kept after the scan", () =>
     withTable(async ({ client, traffic }) => {
