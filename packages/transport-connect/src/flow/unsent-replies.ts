@@ -29,9 +29,9 @@ export interface Backlog {
   /**
    * Call it after adding to the stream or to its queue. It may close this stream, or others.
    *
-   * @param comingBytes what the caller is about to write. Default: 0
+   * @param nextBytes what the caller is about to write. Default: 0
    */
-  update(comingBytes?: number): void;
+  update(nextBytes?: number): void;
   /** @param queued the bytes that wait outside the stream, given those in it */
   include(queued: (writtenBytes: number) => number): void;
   /** Counts it for a user or a visitor, whose share is limited, instead of the client at its address. */
@@ -114,7 +114,7 @@ export class UnsentReplies {
       this.#measure(stream);
     });
     return {
-      update: (comingBytes) => this.#update(stream, comingBytes),
+      update: (nextBytes) => this.#update(stream, nextBytes),
       include: (queued) => {
         stream.queued = queued;
       },
@@ -127,17 +127,17 @@ export class UnsentReplies {
     };
   }
 
-  #update(stream: Stream, comingBytes = 0): void {
+  #update(stream: Stream, nextBytes = 0): void {
     if (stream.bytes <= STALLED_BYTES) stream.keptUpAt = ++this.#moments;
-    this.#measure(stream, comingBytes);
+    this.#measure(stream, nextBytes);
     if (stream.caller?.isFull) this.#relieve(stream.caller, stream);
     if (this.#node.isFull) this.#relieve(this.#node, stream);
   }
 
-  #measure(stream: Stream, comingBytes = 0): void {
+  #measure(stream: Stream, nextBytes = 0): void {
     const { writableLength } = stream.output;
     if (stream.carrier.destroyed) this.#leave(stream);
-    else this.#count(stream, writableLength + stream.queued(writableLength) + comingBytes);
+    else this.#count(stream, writableLength + stream.queued(writableLength) + nextBytes);
   }
 
   #count(stream: Stream, bytes: number): void {
