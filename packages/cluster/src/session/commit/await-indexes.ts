@@ -15,7 +15,8 @@ export function awaitIndexes(
   if (requests.size === 1) return undefined;
   const builds: Promise<void>[] = [];
   for (const [shard, { writes }] of requests) {
-    const changes = indexChangesIn(writes).filter(({ key }) => attempt.tx.tables.knownRowCount(key) > 0);
+    // The size of a table that was read from a replica in this process is unknown, so it may be large.
+    const changes = indexChangesIn(writes).filter(({ key }) => attempt.tx.tables.knownRowCount(key) !== 0);
     if (changes.length > 0) builds.push(awaitBuilds(attempt, shard, changes));
   }
   return builds.length === 0 ? undefined : Promise.all(builds);

@@ -35,7 +35,8 @@ function slowestShardOf(
   tx: ClusterState,
   requests: ReadonlyMap<number, ShardTransaction>,
 ): number | undefined {
-  const indexedRows = (write: Write) => (changesDefinition(write) ? tx.tables.knownRowCount(write.key) : 0);
+  const indexedRows = (write: Write) =>
+    changesDefinition(write) ? (tx.tables.knownRowCount(write.key) ?? 0) : 0;
   return (
     shardWithMost(requests, uploadedBytes) ??
     shardWithMost(requests, ({ writes }) =>

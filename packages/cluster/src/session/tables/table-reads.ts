@@ -139,9 +139,9 @@ export class TableReads {
     );
   }
 
-  /** The number of rows when `metadata` last asked the shard, or else 0. */
-  knownRowCount(key: string): number {
-    return this.#rowCounts.get(key) ?? 0;
+  /** The number of rows when `metadata` last asked the shard; undefined if it has not asked. */
+  knownRowCount(key: string): number | undefined {
+    return this.#rowCounts.get(key);
   }
 
   /** The columns and the definition. That does not count as a read yet, unless the table is absent. */
