@@ -47,7 +47,7 @@ export function checkDeclared(key: string, { definition }: StoredTable, flags: T
   if (partitionBy !== undefined && !isSame) throw wouldDropRules(key, "other partitions");
 }
 
-/** @throws CommandError `KHONSU_INVALID_OPTION` if the new definition lacks a unique index of the stored one */
+/** @throws CommandError `KHONSU_INVALID_OPTION` if `wanted` lacks a unique index of the stored definition */
 export function keepUniqueIndexes(
   key: string,
   stored: TableDefinition | undefined,
