@@ -4,7 +4,7 @@ import { type ClientHttp2Stream, connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { connectApp } from "@khonsu/app/client";
 import { tableFromArrays } from "apache-arrow";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type documents from "../app/documents.ts";
 import { LONG_TIMEOUTS } from "../node/calm.ts";
 import { testPath } from "../run-khonsu.ts";
@@ -23,7 +23,9 @@ async function serve() {
   onTestFinished(() => api.close());
   const isServing = async () => {
     expect(await api.document(LENGTH)).toHaveLength(LENGTH);
-    await client.transact((tx) => tx.write("small", tableFromArrays({ n: [1] })));
+    // The results of a hundred calls at once can fill so small a heap for a moment, before they are counted.
+    const write = () => client.transact((tx) => tx.write("small", tableFromArrays({ n: [1] })));
+    await vi.waitFor(write, { timeout: 30_000, interval: 200 });
   };
   return { address, api, client, isServing };
 }

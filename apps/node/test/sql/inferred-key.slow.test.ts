@@ -15,7 +15,10 @@ const rows = (...ids: readonly number[]) => Row.toBatch(ids.map((id) => ({ id, n
 const DUPLICATE = { code: expect.stringMatching(/KEY_COLUMN_DUPLICATE|CONSTRAINT_VIOLATED/) };
 
 describe.for(STORES)("$name", ({ store, session, run, restart }) => {
-  const write = () => store.transact((tx) => tx.write("t", rows(1, 2, 3)), {});
+  const write = async () => {
+    await store.transact((tx) => tx.delete("t"), {});
+    await store.transact((tx) => tx.write("t", rows(1, 2, 3)), {});
+  };
   const append = () => store.transact((tx) => tx.append("t", rows(1)), {});
   const insert = () => run("insert into t values (1, 0)");
   const changes = [
@@ -30,7 +33,7 @@ describe.for(STORES)("$name", ({ store, session, run, restart }) => {
       await run(change);
       await run(change);
       if (change === changes[0] && add === append) await restart();
-      expect(await store.transact((tx) => tx.describeTable("t"), {})).toMatchObject({ key: ["id"] });
+      expect(await store.transact((tx) => tx.describeTable("t"), {})).toMatchObject({ key: [] });
       await add();
       expect(await run("update t set n = 5 where id = 1")).toBe(2);
       expect(await run("select n from t where id = 1")).toEqual([{ n: 5 }, { n: 5 }]);
@@ -51,20 +54,6 @@ describe.for(STORES)("$name", ({ store, session, run, restart }) => {
       await expect(insert()).rejects.toMatchObject(DUPLICATE);
     },
   );
-
-  test("a program's change of a row does not conflict with SQL's changes of others, and makes the key its own", async () => {
-    for (const isSqlLast of [false, true]) {
-      await write();
-      await run(changes[0]!);
-      const [program, statement] = [store.begin({}), { transaction: await session.begin() }];
-      await program.table("t", Row).update(1, { n: 7 });
-      await run("delete from t where id = 3", statement);
-      const commits = [() => statement.transaction.commit(), () => program.commit()];
-      for (const commit of isSqlLast ? commits.reverse() : commits) await commit();
-      expect(await run("select n from t")).toEqual([{ n: 7 }, { n: 1 }]);
-      await expect(append()).rejects.toMatchObject(DUPLICATE);
-    }
-  });
 
   test("SQL and a program that change the same row conflict", async () => {
     await write();

@@ -97,6 +97,8 @@ export class BatchAttempt {
     const { limits, stuck, supervisor } = environment;
     const isCrossing = this.#otherShard !== undefined;
     let hasBegun = false;
+    // This marks the transaction as a batch before its first read, which then needs no read index (TX-71).
+    internalsOf(tx).insteadOfWaiting?.(undefined);
     while (replies.length < calls.length && !this.isFull) {
       const call = calls[replies.length]!;
       if (call.position?.mayFollow(this.follows) === false) {

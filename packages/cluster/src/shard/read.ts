@@ -18,6 +18,7 @@ import type { Prepared, ShardStateMachine } from "./state-machine.ts";
 import type { FoundRows } from "./tables/table-queries.ts";
 import { findCells, findChanges, runTableQuery } from "./tables/table-queries.ts";
 import { isListed, summaryOf, type ValueSummary } from "./tables/table-summary.ts";
+import { listedDefinition } from "./tables/working-keys.ts";
 import type { PointRead, RowsRead, ShardTransaction, VersionIdentity } from "./transaction.ts";
 import type { ShardValue } from "./values/shard-value.ts";
 
@@ -312,7 +313,11 @@ function readRange(
     const all = { range, isReverse, limit, bytesMax: Number.POSITIVE_INFINITY };
     const { entries, covered, isCut } = readRange(shard, all, timestamp, assumed, isKept);
     const listed = entries.filter(({ value }) => isListed(value!, summariesFrom));
-    const summaries = listed.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
+    const summaries = listed.map(({ key, value }) => ({
+      key,
+      ...summaryOf(value!),
+      definition: listedDefinition(value!),
+    }));
     return { entries: [], covered, isCut, summaries };
   }
   const entries: ReadEntry[] = [];

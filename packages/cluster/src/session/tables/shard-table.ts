@@ -37,7 +37,7 @@ import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-in
 import { findRow, valueBelow } from "./find-row.ts";
 import { certainOwnMetadata, ownMetadata } from "./own-metadata.ts";
 import { writeToContinue } from "./own-tables.ts";
-import { TableOperation } from "./table-operation.ts";
+import { MissingRead, TableOperation } from "./table-operation.ts";
 
 /** The heap that this many rows take is not worth a count of their range. */
 export const UNCOUNTED_ROWS_MAX = 4096;
@@ -158,6 +158,9 @@ export class ShardTable implements TableAccess {
     );
     this.#operation.checkLayout(this.#name, found === undefined);
     if (found !== undefined) this.#expect(found.schema);
+    // The client has remembered a table that was dropped, so the operation has to declare it after all.
+    else if (!this.#isKnown && this.#state.host.known.declared.delete(this.#name))
+      throw new MissingRead(Promise.resolve());
     // A local replica answers within this attempt, whose table lacks the constraints that came with the row.
     const metadata = this.#isKnown ? undefined : certainOwnMetadata(this.#state, this.#name);
     if (

@@ -3,7 +3,6 @@ import { ownKeyOf } from "@khonsu/core/tables";
 import { RowError } from "../row-error.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 import { encodedColumnsOf } from "./found-rows.ts";
-import { listedDefinition } from "./working-keys.ts";
 
 export interface ValueSummary {
   readonly rows: number;
@@ -29,7 +28,7 @@ function summarize(value: ShardValue): ValueSummary {
   const { byteLength: bytes, definition } = value;
   try {
     const { numRows, schema } = value.peek();
-    return { rows: numRows, bytes, definition: listedDefinition(value), columns: encodedColumnsOf(schema) };
+    return { rows: numRows, bytes, definition, columns: encodedColumnsOf(schema) };
   } catch (error) {
     if (error instanceof RowError) return { rows: 0, bytes, definition, columns: new Uint8Array(0) };
     throw error;

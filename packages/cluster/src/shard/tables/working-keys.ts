@@ -9,6 +9,7 @@
  * - The table has a working key. The client turns it into a primary key, and runs the transaction again.
  * - The write would leave a working key. The client remembered the table as declared, but it was dropped.
  */
+import { memoize } from "@khonsu/core/internal";
 import {
   canBePrimaryKey,
   definitionOfKey,
@@ -17,6 +18,7 @@ import {
   ownKeyOf,
 } from "@khonsu/core/tables";
 
+import { RowError } from "../row-error.ts";
 import type { ShardTransaction, Write } from "../transaction.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
@@ -48,11 +50,21 @@ function needsDeclaration({ definition, operation }: Write, table: ShardValue | 
 /**
  * The definition that a list of tables shows, and that a backup therefore stores. A working key counts as the
  * primary key that the next write will make of it.
- *
- * @throws RowError if the value cannot be decoded
  */
 export function listedDefinition(table: ShardValue): string | undefined {
-  const keyColumn = ownKeyOf(table);
-  if (table.definition !== undefined || keyColumn === undefined) return table.definition;
-  return canBePrimaryKey(table.peek(), keyColumn) ? encodeDefinition(definitionOfKey(keyColumn)) : undefined;
+  const isWorkingKey = table.definition === undefined && ownKeyOf(table) !== undefined;
+  return isWorkingKey && hasUsableKey(table)
+    ? encodeDefinition(definitionOfKey(table.keyColumn!))
+    : table.definition;
 }
+
+/** The test indexes all rows, and a page may list the tables again and again. */
+const hasUsableKey = memoize((table: ShardValue): boolean => {
+  try {
+    return canBePrimaryKey(table.peek(), table.keyColumn!);
+  } catch (error) {
+    // A value that cannot be decoded is listed without columns.
+    if (error instanceof RowError) return false;
+    throw error;
+  }
+});

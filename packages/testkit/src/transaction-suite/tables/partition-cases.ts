@@ -207,6 +207,8 @@ export const PARTITION_CASES: Cases = {
       await tx.defineTable("sales", Wide);
       await tx.table("sales", Wide).update([1, 1], { extra: 7 });
     });
+    // The read waits until every partition has that commit, so that the writer meets none of its locks.
+    await run(stores, (tx) => tx.describeTable("sales"));
     await stores.settle(writer.commit());
     assert.deepEqual(await run(stores, (tx) => tx.table("sales", Wide).get([1, 1])), row);
   },

@@ -98,6 +98,7 @@ export const UNREAD_TABLE_CASES: Cases = {
 
   "RW-11: an insert into a written value does not count as reading the key": async (stores) => {
     await run(stores, (tx) => tx.delete("orders"));
+    await run(stores, (tx) => tx.defineTable("orders", Unindexed));
     const attempts = await interleave(stores, {
       before: async (tx) => {
         tx.write("orders", whole(1));
