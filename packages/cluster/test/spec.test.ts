@@ -32,7 +32,7 @@ function filesUnder(directory: string): string[] {
 
 test("every invariant has a row that names its enforcement, and every row has an invariant", () => {
   const numbered = featureVersion.match(/(?<=^- \*\*)TX-\d+/gm) ?? [];
-  expect(numbered).toEqual(Array.from({ length: 72 }, (_, i) => `TX-${i + 1}`));
+  expect(numbered).toEqual(Array.from({ length: 73 }, (_, i) => `TX-${i + 1}`));
   expect([...rows.keys()]).toEqual(numbered);
   for (const [id, { code, outside }] of rows)
     expect([id, code === "", outside === ""]).toEqual([id, false, false]);
@@ -91,6 +91,7 @@ test("every invariant has a scenario", () => {
       "fresh-snapshots",
       "idle-shards",
       "shard-down",
+      "slow-requests",
       "local-tables",
       "../../../app/test/pipeline",
       "../../../app/test/locks",
