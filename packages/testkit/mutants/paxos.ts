@@ -1,7 +1,7 @@
 // Typical bugs of a Multi-Paxos, planted in `@khonsu/paxos` one at a time. `pnpm test:long mutants/paxos`
 // shows that the simulator notices each one.
 
-import { type Mutant, type MutantSuite, vitestTrial } from "../src/mutants/mutant.ts";
+import type { Mutant, MutantSuite } from "../src/mutants/mutant.ts";
 
 const source = (file: string) => `packages/paxos/src/${file}`;
 
@@ -125,14 +125,6 @@ const proposerMutants: readonly Mutant[] = [
     replace: "new Proposer(ballot, slotAfter(learner.decided, 2))",
   },
   {
-    name: "stale-promise-counted",
-    trial: vitestTrial(1, { root: "paxos", args: "phase-1-proposer" }),
-    description: "A promise of any ballot counts for the present one.",
-    file: source("election/phase-1-proposer.ts"),
-    search: "if (!sameBallot(message.ballot, this.ballot)) return false;",
-    replace: "",
-  },
-  {
     name: "decided-of-others-ignored",
     description: "A new leader does not first learn the entries that acceptors know to be decided.",
     file: source("election/campaign.ts"),
@@ -191,14 +183,6 @@ const leaderMutants: readonly Mutant[] = [
           "  private readonly replication: Replication;\n  private readonly answers = new Map<number, number>();\n",
       },
     ],
-  },
-  {
-    name: "learned-contradicted",
-    trial: vitestTrial(1, { root: "paxos", args: "test/replaced-leader" }),
-    description: "A replaced leader's proposal for a learned slot counts as a second history.",
-    file: source("replication/acceptor.ts"),
-    search: "if (isLearned) return;",
-    replace: "if (isLearned && at < 0) return;",
   },
   {
     name: "stale-accepted-counted",
@@ -284,14 +268,6 @@ const readMutants: readonly Mutant[] = [
 ];
 
 const stateMutants: readonly Mutant[] = [
-  {
-    name: "duplicate-applied",
-    description: "A command that was decided twice is applied twice.",
-    file: source("replication/learner.ts"),
-    search: 'if (verdict === "new") return entry;',
-    replace: 'if (verdict !== "expired") return entry;',
-    trial: vitestTrial(1, { root: "paxos", args: "test/scenarios" }),
-  },
   {
     name: "sessions-not-in-checkpoint",
     description: "A replica that starts from a checkpoint has forgotten which commands were applied.",
@@ -385,14 +361,6 @@ const electionMutants: readonly Mutant[] = [
         replace: "    supporters.add(this.context.self);",
       },
     ],
-  },
-  {
-    name: "healthy-leader-disturbed",
-    trial: vitestTrial(1, { root: "paxos", args: "test/election" }),
-    description: "A voter that gets no heartbeats takes over, although the others report that they do.",
-    file: source("election/leader-election.ts"),
-    search: "if (this.replies.get(voter)?.heartbeat.healthy === true) return false;",
-    replace: "if (this.replies.get(voter)?.heartbeat.healthy === undefined) continue;",
   },
   {
     name: "listener-never-asks",

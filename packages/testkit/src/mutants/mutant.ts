@@ -15,8 +15,6 @@ export interface Mutant {
   readonly replace: string;
   /** The simulator profile that finds this bug, or the last argument of the command that does. */
   readonly profile?: string;
-  /** Replaces the trial of the suite, if that misses this bug or takes long to find it. */
-  readonly trial?: MutantTrial;
   /** Further replacements of the same bug. */
   readonly also?: readonly { readonly file: string; readonly search: string; readonly replace: string }[];
 }
@@ -82,21 +80,9 @@ export function vitestTrial(minutesMax: number, ...runs: readonly VitestRun[]): 
   return { kind: "command", command: ["sh", "-c", commands.join(" && ")], minutesMax };
 }
 
-/**
- * A trial of the tests in one file whose full names contain `name`. If there is no such test, vitest passes,
- * so the mutant is not caught. Mutants with equal trials share a control, which costs a start of vitest, so
- * a name pays only in a slow file.
- *
- * @param root the directory under `packages/`
- */
-export function testTrial(root: string, file: string, name?: string): MutantTrial {
-  const pattern = name?.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll("'", "'\\''");
-  return vitestTrial(2, { root, args: pattern === undefined ? file : `${file} -t '${pattern}'` });
-}
-
-/** The mutant's own trial, or that of its suite with the mutant's profile. */
-export function trialFor(trial: MutantTrial, { profile, trial: own }: Mutant): MutantTrial {
-  if (own !== undefined || profile === undefined) return own ?? trial;
+/** The trial of a suite, with the mutant's profile. */
+export function trialFor(trial: MutantTrial, { profile }: Mutant): MutantTrial {
+  if (profile === undefined) return trial;
   return trial.kind === "command"
     ? { ...trial, command: [...trial.command, profile] }
     : { ...trial, profile };

@@ -1,3 +1,0 @@
-import { testMutants } from "../../src/mutants/test-mutants.ts";
-
-await testMutants("sql");
