@@ -1,4 +1,7 @@
 packages:
+  # The root is listed so that changesets gives it the version of the packages. Its scripts therefore restrict
+  # turbo to `@khonsu/*`, or `build` and `generate` would call themselves.
+  - .
   - packages/*
   - apps/*
   - tools/*
