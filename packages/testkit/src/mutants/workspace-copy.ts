@@ -27,8 +27,7 @@ export class WorkspaceCopy implements Disposable {
   constructor(repository: string, packages: readonly string[]) {
     this.root = mkdtempSync(join(tmpdir(), "khonsu-mutants-"));
     // The tests compare the documentation with their results, and `tools` has the configuration of vitest.
-    // The comparison with the previous engine takes that from git.
-    for (const linked of ["node_modules", "docs", "tools", ".git"].filter((name) =>
+    for (const linked of ["node_modules", "docs", "tools"].filter((name) =>
       existsSync(join(repository, name)),
     )) {
       symlinkSync(join(repository, linked), join(this.root, linked));
