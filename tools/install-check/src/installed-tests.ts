@@ -14,7 +14,7 @@ export const TUTORIAL_TEST = "apps/node/test/manual/tutorial.installed.ts";
  */
 export async function runInstalledTests(env: NodeJS.ProcessEnv, ...selection: string[]): Promise<void> {
   const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
-  const args = [vitest, "run", "--config", "vitest.installed.config.ts", ...selection];
+  const args = [vitest, "run", "--project", "installed", ...selection];
   const tests = spawn(process.execPath, args, {
     cwd: ROOT,
     env: { ...process.env, ...env },
