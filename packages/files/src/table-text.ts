@@ -3,9 +3,10 @@
  * middle columns are left out. Of many rows, the first and the last ones are shown. Numbers are aligned to
  * the right. Control characters are escaped, so that stored data cannot control the terminal.
  */
+
+import { styleText } from "node:util";
 import { DataType, type RecordBatch, type Schema } from "@khonsu/core/apache-arrow";
 import Table from "cli-table3";
-import colors from "picocolors";
 import stringWidth from "string-width";
 import { printable } from "./printable.ts";
 import { toText } from "./values/plain.ts";
@@ -39,7 +40,7 @@ export function tableText(
   const columns = columnsOf(batch, rows);
   const { shown, widths } = fit(columns, width || Infinity);
   const table = new Table({
-    head: shown.map(({ name, type }) => `${colors.bold(name)}\n${colors.dim(type)}`),
+    head: shown.map(({ name, type }) => `${styleText("bold", name)}\n${styleText("dim", type)}`),
     colAligns: shown.map(({ isNumeric }) => (isNumeric ? "right" : "left")),
     colWidths: widths.map((cells) => cells + 2),
     style: { head: [], border: [] },
@@ -68,7 +69,7 @@ function columnsOf(batch: RecordBatch, rows: readonly (number | undefined)[]): r
 }
 
 function cellText(text: string | null): string {
-  return text === null ? colors.dim("null") : printable(text);
+  return text === null ? styleText("dim", "null") : printable(text);
 }
 
 /** Chooses the columns to show and their widths. A column of ellipses stands for omitted ones. */
@@ -112,7 +113,7 @@ function summary({ numRows, schema }: RecordBatch, shown: number, hidden: number
   const left = numRows < shown - 1 || shown > numRows ? "" : numRows > shown ? `, ${shown - 1} shown` : "";
   const columns = `${schema.fields.length} ${plural("column", schema)}${hidden > 0 ? `, ${hidden + 1} not shown` : ""}`;
   const rows = `${numRows.toLocaleString("en-US")} ${numRows === 1 ? "row" : "rows"}${left}`;
-  return colors.dim(`${rows}; ${columns}`);
+  return styleText("dim", `${rows}; ${columns}`);
 }
 
 function plural(word: string, { fields }: Schema): string {

@@ -1,10 +1,10 @@
 /** Prints a watch as lines of text, one per change. */
 
+import { styleText } from "node:util";
 import type { CommitTimestamp, KeySelection } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { printable } from "@khonsu/files/table";
 import { rowsOf, toJson } from "@khonsu/files/values";
-import colors from "picocolors";
 import type { StoreClient, WatchEvent } from "./store-client.ts";
 
 export interface ChangeLineOptions {
@@ -44,8 +44,8 @@ function jsonLine({ timestamp }: WatchEvent, { key, kind, batch, partition, part
 
 function textLine({ timestamp }: WatchEvent, { key, kind, batch, partition, partitions }: Change): string {
   const part = partition === undefined ? "" : `  partition ${partition} of ${partitions}`;
-  const what = kind === "put" ? colors.green("put   ") : colors.red("delete");
+  const what = kind === "put" ? styleText("green", "put   ") : styleText("red", "delete");
   const rows =
-    batch === undefined ? "" : colors.dim(`  ${batch.numRows} ${batch.numRows === 1 ? "row" : "rows"}`);
+    batch === undefined ? "" : styleText("dim", `  ${batch.numRows} ${batch.numRows === 1 ? "row" : "rows"}`);
   return `${timestamp}  ${what}  ${printable(key)}${part}${rows}\n`;
 }

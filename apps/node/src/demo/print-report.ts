@@ -1,6 +1,7 @@
 /** Prints the demo's report as text for a terminal. */
+
+import { styleText } from "node:util";
 import Table from "cli-table3";
-import colors from "picocolors";
 import { counted } from "../counted.ts";
 import type { Check } from "./check.ts";
 import type { ClusterResults } from "./cluster/run.ts";
@@ -15,7 +16,8 @@ import type { AuditCounts, TrafficSummary } from "./traffic.ts";
 const number = (value: number): string => Math.round(value).toLocaleString("en-US");
 const ms = (value: number): string => `${value < 100 ? value.toFixed(1) : number(value)} ms`;
 const rate = (commits: number): string => `${number(commits)} commits per second`;
-const marked = (isGood: boolean, text: string): string => (isGood ? colors.green(text) : colors.yellow(text));
+const marked = (isGood: boolean, text: string): string =>
+  isGood ? styleText("green", text) : styleText("yellow", text);
 
 export function printReport(report: Report): string {
   const { machine, options, checks, ok, seconds } = report;
@@ -23,10 +25,10 @@ export function printReport(report: Report): string {
   const sum = `${checks.filter(({ held }) => held).length} of ${checks.length} checks held, ${seconds.toFixed(1)} s`;
   const sections = [
     ...sectionsOf(report),
-    [colors.bold("Checks"), ...checks.map(checkLine)].join("\n"),
-    (ok ? colors.green : colors.red)(colors.bold(sum)),
+    [styleText("bold", "Checks"), ...checks.map(checkLine)].join("\n"),
+    styleText([ok ? "green" : "red", "bold"], sum),
   ];
-  return `\n${colors.bold("Khonsu demo")}  ${colors.dim(where)}\n${sections.join("\n\n")}\n`;
+  return `\n${styleText("bold", "Khonsu demo")}  ${styleText("dim", where)}\n${sections.join("\n\n")}\n`;
 }
 
 function sectionsOf(report: Report): string[] {
@@ -76,12 +78,12 @@ function embedded({
       ...anomalies.map(({ name, story, outcomes }) => [
         name,
         ...LEVELS.map((level) => marked(outcomes[level] === "prevented", outcomes[level])),
-        colors.dim(story),
+        styleText("dim", story),
       ]),
       [
         `${crews[0]?.crews} crews at once`,
         ...crews.map(({ broken }) => marked(broken === 0, `${broken} broken`)),
-        colors.dim("crews that write skew left unstaffed"),
+        styleText("dim", "crews that write skew left unstaffed"),
       ],
     ]),
     section("A process is killed with SIGKILL in the middle of its commits", [
@@ -194,7 +196,9 @@ function auditText({ audits, wrong }: AuditCounts): string {
 }
 
 function checkLine({ name, held, found }: Check): string {
-  return held ? `  ${colors.green("held  ")}  ${name}` : `  ${colors.red("FAILED")}  ${name}: ${found}`;
+  return held
+    ? `  ${styleText("green", "held  ")}  ${name}`
+    : `  ${styleText("red", "FAILED")}  ${name}: ${found}`;
 }
 
 /** A title above a table without lines. */
@@ -208,5 +212,5 @@ function section(title: string, rows: readonly string[][]): string {
   const chars = Object.fromEntries([...edges, "mid", "mid-mid", "middle"].map((name) => [name, ""]));
   const table = new Table({ chars, style: { "padding-left": 2, "padding-right": 0, head: [], border: [] } });
   table.push(...rows);
-  return `${colors.bold(title)}\n${table.toString().replace(/ +$/gm, "")}`;
+  return `${styleText("bold", title)}\n${table.toString().replace(/ +$/gm, "")}`;
 }

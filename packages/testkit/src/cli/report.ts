@@ -1,5 +1,5 @@
 // Formats the verdict as text for people and as JSON for programs.
-import pc from "picocolors";
+import { styleText } from "node:util";
 import type { History } from "../history/index.ts";
 import type { Fault, Verdict } from "./judge.ts";
 
@@ -18,10 +18,12 @@ export function textReport(
     "",
     ...proscribed.map(tell),
     ...(others.length > 0
-      ? [pc.bold(`Seen as well, though ${verdict.model} allows it:`), "", ...others.map(tell)]
+      ? [styleText("bold", `Seen as well, though ${verdict.model} allows it:`), "", ...others.map(tell)]
       : []),
     ...Object.entries(verdict.judged).map(([name, judged]) => `${name}: ${judged} observations judged.`),
-    ...verdict.givenUp.map((what) => pc.yellow(`Abandoned because the search grew too large: ${what}.`)),
+    ...verdict.givenUp.map((what) =>
+      styleText("yellow", `Abandoned because the search grew too large: ${what}.`),
+    ),
     ...(verdict.notRuledOut.length > 0 ? [`Not ruled out: ${verdict.notRuledOut.join(", ")}.`] : []),
     conclusion(verdict),
     "",
@@ -55,16 +57,16 @@ function summary(source: string, history: History): string {
     history.filter((operation) => operation.outcome === outcome).length;
   const processes = new Set(history.map((operation) => operation.process)).size;
   const outcomes = ["ok", "fail", "unknown"].map((outcome) => `${count(outcome)} ${outcome}`).join(", ");
-  return `${pc.bold(source)}: ${history.length} operations of ${processes} processes (${outcomes})`;
+  return `${styleText("bold", source)}: ${history.length} operations of ${processes} processes (${outcomes})`;
 }
 
 function faultText(fault: Fault, verdict: Verdict, picture: string | undefined): string {
   const shown = verdict.faults.filter((other) => other.kind === fault.kind);
   const count = verdict.counts[fault.kind] ?? shown.length;
   const number = count > 1 ? ` (${shown.indexOf(fault) + 1} of ${count})` : "";
-  const colour = fault.isProscribed ? pc.red : pc.yellow;
+  const colour = fault.isProscribed ? "red" : "yellow";
   return [
-    colour(pc.bold(`${fault.kind}${number}`)),
+    styleText([colour, "bold"], `${fault.kind}${number}`),
     ...fault.explanation.split("\n").map((line) => `  ${line}`),
     ...(picture === undefined ? [] : [`  Picture: ${picture}`]),
     "",
@@ -73,9 +75,12 @@ function faultText(fault: Fault, verdict: Verdict, picture: string | undefined):
 
 function conclusion({ valid, model, faults }: Verdict): string {
   const name = model === "none" ? "the checks asked for" : model;
-  if (valid === true) return pc.green(`No anomaly that ${name} proscribes.`);
+  if (valid === true) return styleText("green", `No anomaly that ${name} proscribes.`);
   if (valid === "unknown")
-    return pc.yellow(`No anomaly was found, but the search was not finished: ${name} is not decided.`);
+    return styleText(
+      "yellow",
+      `No anomaly was found, but the search was not finished: ${name} is not decided.`,
+    );
   const kinds = [...new Set(faults.filter((fault) => fault.isProscribed).map((fault) => fault.kind))];
-  return pc.red(pc.bold(`Not ${name}: ${kinds.join(", ")}.`));
+  return styleText(["red", "bold"], `Not ${name}: ${kinds.join(", ")}.`);
 }

@@ -1,7 +1,7 @@
 // Formats the result of a session for people.
 
 import process from "node:process";
-import colors from "picocolors";
+import { styleText } from "node:util";
 import type { FailureReport, RunTotals } from "./runner.ts";
 
 export interface SessionReport extends RunTotals {
@@ -26,14 +26,14 @@ export function printReport(report: SessionReport): void {
   print(`workload   ${describeCounts(report.counts)}`);
   const verdict =
     report.failures.length === 0
-      ? colors.green("no failure")
-      : colors.red(`${report.failures.length} failed`);
+      ? styleText("green", "no failure")
+      : styleText("red", `${report.failures.length} failed`);
   print(`result     ${verdict}`);
 }
 
 function describeFailure(failure: FailureReport, commit: string): string {
   const lines = [
-    colors.red(`${failure.kind} failure, check ${failure.check}: ${failure.message}`),
+    styleText("red", `${failure.kind} failure, check ${failure.check}: ${failure.message}`),
     `  seed     ${failure.seed}`,
     `  commit   ${commit}`,
     `  options  ${JSON.stringify(failure.options)}`,

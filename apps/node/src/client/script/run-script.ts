@@ -1,5 +1,6 @@
 /** Runs a script as one transaction and returns its reads as text. */
 
+import { styleText } from "node:util";
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
@@ -7,7 +8,6 @@ import { internalsOf } from "@khonsu/core/tables";
 import type { LocationOf, TargetTable } from "@khonsu/files/internal";
 import { printable, tableText } from "@khonsu/files/table";
 import { type Plain, rowsOf, toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/values";
-import colors from "picocolors";
 import { CommandError } from "../../failure.ts";
 import type { CascadeFlags } from "../../flags/options.ts";
 import { columnsOf, type StoredTable, storedTable } from "../../tables/stored-columns.ts";
@@ -246,8 +246,8 @@ function show({ line, verb }: ScriptStep, { key, rows }: Found, format: "json" |
     const plain: Plain = rows === undefined ? null : [...rowsOf(rows)];
     return `${toJson({ line, operation: verb, key, rows: plain })}\n`;
   }
-  const title = colors.bold(printable(key));
-  if (rows === undefined) return `${title}: ${colors.dim("absent")}\n`;
+  const title = styleText("bold", printable(key));
+  if (rows === undefined) return `${title}: ${styleText("dim", "absent")}\n`;
   return `${title}\n${tableText(rows, process.stdout.isTTY ? { width: process.stdout.columns, rowsMax: 40 } : {})}`;
 }
 

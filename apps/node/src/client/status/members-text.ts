@@ -1,15 +1,11 @@
 /** Prints the members as a table: their addresses, their load, and the queried node's link to each. */
+
+import { styleText } from "node:util";
 import { printable } from "@khonsu/files/table";
-import colors from "picocolors";
-import type { MemberStatus } from "../../node/node-status.ts";
 import type { StatusResponse } from "./fetch-status.ts";
 import { tableOf } from "./status-text.ts";
 
-const STATES: Readonly<Record<MemberStatus["state"], (text: string) => string>> = {
-  active: colors.green,
-  leaving: colors.yellow,
-  gone: colors.dim,
-};
+const COLORS = { active: "green", leaving: "yellow", gone: "dim" } as const;
 
 /** @param responses the first one must have a status */
 export function membersText(responses: readonly StatusResponse[]): string {
@@ -18,14 +14,18 @@ export function membersText(responses: readonly StatusResponse[]): string {
     const replicas = shards.filter((shard) => shard.replicas.includes(node)).length;
     const response = responses.find((each) => each.status?.node === node || each.address === address);
     const isThere =
-      state === "gone" ? "–" : response?.status !== undefined ? colors.green("yes") : colors.red("no");
+      state === "gone"
+        ? "–"
+        : response?.status !== undefined
+          ? styleText("green", "yes")
+          : styleText("red", "no");
     return [
       node,
       printable(address),
       printable(zone ?? "–"),
       weight,
       replicas,
-      STATES[state](state),
+      styleText(COLORS[state], state),
       isThere,
     ];
   });

@@ -1,7 +1,8 @@
 /** Prints the shards of a cluster as a table, the migration in progress, and planned changes. */
+
+import { styleText } from "node:util";
 import type { PlannedAction } from "@khonsu/cluster";
 import type Table from "cli-table3";
-import colors from "picocolors";
 import type { NodeStatus } from "../../node/node-status.ts";
 import { newestOf, type StatusResponse } from "./fetch-status.ts";
 import { bytes as bytesText, tableOf } from "./status-text.ts";
@@ -52,7 +53,7 @@ export function shardsText({ growth, shards, shift }: ReturnType<typeof shardsLi
   const notes = [migrationText(shift), ...(growth === null ? [] : [growthText(growth)])];
   for (const { bytes, keyShare, leader, load, outlook, replicas, shard } of shards) {
     const figures = [percent(keyShare, 1), bytesText(bytes), percent(load, 0)];
-    rows.push([shard, ...figures, leader ?? colors.red("none"), replicas.join(" ")]);
+    rows.push([shard, ...figures, leader ?? styleText("red", "none"), replicas.join(" ")]);
     if (shard === shift?.from || shard === shift?.to) continue;
     if (keyShare > 0 && outlook !== null) notes.push(`Shard ${shard} ${PLANNED_ACTIONS[outlook]}.`);
     if (keyShare === 0 && shard > 0) notes.push(`Shard ${shard} is removed once its outcomes have expired.`);

@@ -1,8 +1,8 @@
 /** Prints the cluster report as text for a terminal. It keeps the word "well", which scripts look for. */
 
+import { styleText } from "node:util";
 import { printable } from "@khonsu/files/table";
 import Table from "cli-table3";
-import colors from "picocolors";
 import { counted } from "../../counted.ts";
 import type {
   ClusterReport,
@@ -19,10 +19,7 @@ const SHARDS_MAX = 64;
  * With more partitions than this, those of a table in one shard share a line, unless the user asks for all.
  */
 const PARTITIONS_MAX = 64;
-const LEVELS: Readonly<Record<Exclude<Verdict["level"], "well">, (text: string) => string>> = {
-  weakened: colors.yellow,
-  stopped: colors.red,
-};
+const COLORS = { weakened: "yellow", stopped: "red" } as const;
 
 export function statusText(report: ClusterReport, { isAll = false } = {}): string {
   const { nodes, shards, partitions = [] } = report;
@@ -32,10 +29,12 @@ export function statusText(report: ClusterReport, { isAll = false } = {}): strin
   const parts = [top.join("\n"), nodesTable(nodes)];
   if (listed.length > 0) parts.push(shardsTable(listed));
   if (listed.length < shards.length)
-    parts.push(colors.dim(`${shards.length - listed.length} more shards are healthy; --all lists them`));
+    parts.push(
+      styleText("dim", `${shards.length - listed.length} more shards are healthy; --all lists them`),
+    );
   const isGrouped = !isAll && partitions.length > PARTITIONS_MAX;
   if (partitions.length > 0) parts.push(partitionsTable(partitions, isGrouped));
-  if (isGrouped) parts.push(colors.dim("--all lists each partition"));
+  if (isGrouped) parts.push(styleText("dim", "--all lists each partition"));
   return `${parts.join("\n\n")}\n`;
 }
 
@@ -43,14 +42,17 @@ function heading({ cluster, nodes, shards, verdict }: ClusterReport, troubled: n
   const ready = nodes.filter(({ standing }) => standing === "ready").length;
   const readiness = `${ready} of ${nodes.length} nodes ready`;
   const allWell = verdict.level === "well" ? ", all well" : "";
-  const rest = `${counted(shards.length, "shard")}${troubled > 0 ? colors.yellow(`, ${troubled} in trouble`) : allWell}`;
-  return `${colors.bold(printable(cluster))}  ${ready === nodes.length ? colors.green(readiness) : colors.red(readiness)}, ${rest}`;
+  const rest = `${counted(shards.length, "shard")}${troubled > 0 ? styleText("yellow", `, ${troubled} in trouble`) : allWell}`;
+  return `${styleText("bold", printable(cluster))}  ${ready === nodes.length ? styleText("green", readiness) : styleText("red", readiness)}, ${rest}`;
 }
 
 /** The lines of the verdict. There are none if the cluster is healthy, because the heading says so. */
 function verdictLines({ headline, level, points }: Verdict): string[] {
   if (level === "well") return [];
-  return [LEVELS[level](`${printable(headline)}.`), ...points.map((point) => `  ${printable(point)}`)];
+  return [
+    styleText(COLORS[level], `${printable(headline)}.`),
+    ...points.map((point) => `  ${printable(point)}`),
+  ];
 }
 
 /** There is none if all nodes run one release, because scripts rely on the lines of a healthy cluster. */
@@ -58,7 +60,7 @@ function versionLines(nodes: readonly NodeReport[]): string[] {
   const isSame = isSameVersion(nodes.map(({ version }) => version));
   if (isSame === true) return [];
   const text = printable(versionsText(nodes));
-  return [isSame === false ? colors.yellow(text) : text];
+  return [isSame === false ? styleText("yellow", text) : text];
 }
 
 function nodesTable(nodes: readonly NodeReport[]): string {
@@ -86,10 +88,10 @@ function nodeRow(node: NodeReport): Table.Cell[] {
   const { committedPerSecond, inDoubt, latencyMs, memory, standing, storage } = node;
   const start = [String(node.node), printable(node.address)];
   // The reason for the missing response is printed above the table.
-  if (standing === "silent") return [...start, { content: colors.red("unreachable"), colSpan: 10 }];
+  if (standing === "silent") return [...start, { content: styleText("red", "unreachable"), colSpan: 10 }];
   return [
     ...start,
-    standing === "ready" ? colors.green("ready") : colors.yellow(standing),
+    standing === "ready" ? styleText("green", "ready") : styleText("yellow", standing),
     String(node.leads),
     String(node.replicas),
     numberText(inDoubt),
@@ -105,12 +107,12 @@ function nodeRow(node: NodeReport): Table.Cell[] {
 function shardsTable(shards: readonly ShardReport[]): string {
   const rows = shards.map(({ applied, inDoubt, lag, leader, replicas, shard, troubles }) => [
     String(shard),
-    leader === null ? colors.red("none") : String(leader),
+    leader === null ? styleText("red", "none") : String(leader),
     replicas.join(" "),
     numberText(applied),
     numberText(lag),
     String(inDoubt),
-    troubles.length === 0 ? colors.green("well") : colors.red(printable(troubles.join(", "))),
+    troubles.length === 0 ? styleText("green", "well") : styleText("red", printable(troubles.join(", "))),
   ]);
   return tableOf(
     ["Shard", "Leader", "Replicas", "Applied", "Lag", "In doubt", "State"],
@@ -122,7 +124,7 @@ function shardsTable(shards: readonly ShardReport[]): string {
 function partitionsTable(partitions: readonly PartitionReport[], isGrouped: boolean): string {
   const rows = [...Map.groupBy(partitions, ({ table }) => table)].flatMap(([table, own]) => {
     const { count, isCopy } = own[0]!;
-    const name = `${printable(table)}${isCopy ? colors.dim(" (copies)") : ""}`;
+    const name = `${printable(table)}${isCopy ? styleText("dim", " (copies)") : ""}`;
     const groups = [...Map.groupBy(own, ({ number, shard }) => (isGrouped ? shard : number)).values()];
     const lines = groups.map((group): Table.Cell[] => {
       const sum = (field: "rows" | "bytes") => group.reduce((total, each) => total + each[field], 0);
@@ -130,7 +132,7 @@ function partitionsTable(partitions: readonly PartitionReport[], isGrouped: bool
       return [name, numbers, String(group[0]!.shard), numberText(sum("rows")), bytes(sum("bytes"))];
     });
     const missing = [...Array(count).keys()].filter((number) => !own.some((each) => each.number === number));
-    const unknown = [name, runsText(missing), { content: colors.red("not reported"), colSpan: 3 }];
+    const unknown = [name, runsText(missing), { content: styleText("red", "not reported"), colSpan: 3 }];
     return missing.length === 0 ? lines : [...lines, unknown];
   });
   return tableOf(["Table", "Partition", "Shard", "Rows", "Size"], rows, [1, 2, 3, 4]);
@@ -149,7 +151,7 @@ export function tableOf(
   numeric: readonly number[],
 ): string {
   const table = new Table({
-    head: head.map((name) => colors.bold(name)),
+    head: head.map((name) => styleText("bold", name)),
     colAligns: head.map((_, i) => (numeric.includes(i) ? "right" : "left")),
     style: { head: [], border: [], compact: true },
   });
