@@ -9,18 +9,19 @@ import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-const NODE_MIN = 26;
+const [MAJOR_MIN, MINOR_MIN] = [26, 15];
+const [major, minor] = process.versions.node.split(".").map(Number);
 // An installed package runs its built files. A checkout builds them when its sources have changed.
 const isCheckout = existsSync(new URL("../src/main.ts", import.meta.url));
 
-if (Number.parseInt(process.versions.node, 10) >= NODE_MIN) {
+if (major > MAJOR_MIN || (major === MAJOR_MIN && minor >= MINOR_MIN)) {
   keepCompiled();
   if (isCheckout) runCheckout();
   else import("../dist/command/main.js");
 } else {
   const remedy = isCheckout ? ", which `npx -y pnpm@12 khonsu` brings" : "";
   console.error(
-    `khonsu: Node ${NODE_MIN} or newer is needed${remedy}; this is Node ${process.versions.node}`,
+    `khonsu: Node ${MAJOR_MIN}.${MINOR_MIN} or newer is needed${remedy}; this is Node ${process.versions.node}`,
   );
   process.exitCode = 1;
 }

@@ -32,12 +32,8 @@ function exampleOf(text: string): Example {
 
 /** A pattern for the output, in which `…` matches anything in its line. */
 function patternOf(output: string): RegExp {
-  const lines = output.split("\n").map((line) => line.split(/…+/).map(escaped).join(".*"));
+  const lines = output.split("\n").map((line) => line.split(/…+/).map(RegExp.escape).join(".*"));
   return new RegExp(`^${lines.join("\n")}$`);
-}
-
-function escaped(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 }
 
 const directory = new TemporaryDirectory("khonsu-cli-doc-");

@@ -30,7 +30,6 @@ async function bundle(): Promise<Uint8Array> {
     write: false,
     format: "esm",
     platform: "browser",
-    target: "es2022",
   });
   return outputFiles[0]!.contents;
 }

@@ -13,7 +13,6 @@ export async function dashboardPage(): Promise<HttpRoute> {
     minify: true,
     write: false,
     format: "esm",
-    target: "es2022",
   });
   const files = new Map([
     ["/dashboard", { type: "text/html", body: await readFile(join(PAGE, "index.html")) }],

@@ -27,7 +27,6 @@ export async function startWebServer(
     minify: true,
     write: false,
     format: "esm",
-    target: "es2022",
   });
   const files = new Map([
     ["/", { type: "text/html", body: await readFile(join(PAGE, "index.html"), "utf8") }],

@@ -58,7 +58,7 @@ function encodeObject(value: object, depth: number): unknown {
   if (Object.getPrototypeOf(value) === Object.prototype && !("toJSON" in value))
     return encodeProperties(value, depth);
   if (isDate(value)) return { $date: value.toISOString() };
-  if (isUint8Array(value)) return { $bytes: toBase64(value) };
+  if (isUint8Array(value)) return { $bytes: value.toBase64() };
   if (isFloat32Array(value)) return { $vector: encode([...value], depth) };
   if (isRecordBatch(value)) return { $batch: arrowValue(value) };
   if (isTable(value)) return { $table: arrowValue(value) };
@@ -71,7 +71,7 @@ function encodeObject(value: object, depth: number): unknown {
 
 function arrowValue(value: RecordBatch | Table): { toJSON(): string } {
   arrowValueCount++;
-  return { toJSON: () => toBase64(encoder().encode(value)) };
+  return { toJSON: () => encoder().encode(value).toBase64() };
 }
 
 function encodeProperties(value: object, depth: number): object {
@@ -123,11 +123,11 @@ function decodeTagged(tag: string, content: unknown, depth: number): unknown {
     case "$date":
       return dateOf(content);
     case "$bytes":
-      return fromBase64(content);
+      return Uint8Array.fromBase64(content);
     case "$batch":
-      return decoder().decodeBatch(fromBase64(content));
+      return decoder().decodeBatch(Uint8Array.fromBase64(content));
     case "$table":
-      return decoder().decodeTable(fromBase64(content));
+      return decoder().decodeTable(Uint8Array.fromBase64(content));
     default:
       return undefined;
   }
@@ -152,18 +152,4 @@ function tagOf(value: object): string | undefined {
 function deeper(depth: number): number {
   if (depth >= DEPTH_MAX) throw new TypeError(`The value has a cycle, or more than ${DEPTH_MAX} levels`);
   return depth + 1;
-}
-
-/** Browsers have no `Buffer`. */
-function toBase64(bytes: Uint8Array): string {
-  let text = "";
-  for (let i = 0; i < bytes.length; i += 8192) text += String.fromCharCode(...bytes.subarray(i, i + 8192));
-  return btoa(text);
-}
-
-function fromBase64(base64: string): Uint8Array {
-  const text = atob(base64);
-  const bytes = new Uint8Array(text.length);
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
-  return bytes;
 }

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.temporal" />
 /** When a recurring mutation runs: at the multiples of a period, or by a cron expression in a time zone. */
 
 import { messageOf } from "@khonsu/core/errors";

@@ -15,6 +15,7 @@ export function isUint8Array(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array || (ArrayBuffer.isView(value) && hasTag(value, "[object Uint8Array]"));
 }
 
+/** `Error.isError` would do, but Safari lacks it or denies it for the `DOMException` of IndexedDB. */
 export function isError(value: unknown): value is Error {
   return value instanceof Error || hasTag(value, "[object Error]");
 }

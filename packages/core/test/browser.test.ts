@@ -59,7 +59,6 @@ async function bundle(): Promise<{ text: string; metafile: Metafile }> {
     platform: "browser",
     format: "iife",
     globalName: "program",
-    target: "es2022",
     write: false,
     metafile: true,
     logLevel: "silent",

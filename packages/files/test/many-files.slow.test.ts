@@ -2,11 +2,13 @@
 import { execFileSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { zstdCompressSync } from "node:zlib";
 import { type Schema, Utf8View } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { readWhole, wholeInput } from "../src/read-whole.ts";
-import { zstdBytes } from "../src/source/zstd.ts";
+import { unwrapped } from "../src/source/wrap.ts";
 import { batchOfRows, type PlainRow } from "../src/values/build-batch.ts";
 import { rowsOf } from "../src/values/rows.ts";
 import { parseSchema } from "../src/values/type-text.ts";
@@ -179,12 +181,23 @@ describe("Zstandard", () => {
 
   test("gives the rows of all frames", async () => {
     expect((await readWhole(file("a.csv.zst", frames))).numRows).toBe(200_001);
-    async function* source(): AsyncGenerator<Uint8Array> {
-      yield frames;
+  });
+
+  test("gives all frames wherever the pieces of the input end", async () => {
+    for (let end = 1; end <= frames.length; end++) {
+      const pieces = Readable.from([frames.subarray(0, end), frames.subarray(end)]);
+      expect((await buffer(unwrapped(pieces, "zstd", "a"))).length, `at byte ${end}`).toBe(400_004);
     }
-    let length = 0;
-    for await (const bytes of zstdBytes(source())) length += bytes.length;
-    expect(length).toBe(400_004);
+  });
+
+  test("is rejected wherever it ends within a frame", async () => {
+    const first = Buffer.concat([skippable, zstdCompressSync("n\n1\n")]).length;
+    const frameEnds = [skippable.length, first, first + skippable.length];
+    for (let end = 1; end < frames.length; end++) {
+      if (frameEnds.includes(end)) continue;
+      const read = buffer(unwrapped(Readable.from([frames.subarray(0, end)]), "zstd", "a"));
+      await expect(read, `at byte ${end}`).rejects.toThrow("damaged or cut short");
+    }
   });
 
   test("is rejected if its last frame is truncated or followed by other data", async () => {

@@ -22,7 +22,7 @@ async function withEsbuild(): Promise<Chunk[]> {
     absWorkingDir: import.meta.dirname,
     outdir: "out",
     external: ["react"],
-    ...{ bundle: true, splitting: true, format: "esm", target: "es2022", minify: true },
+    ...{ bundle: true, splitting: true, format: "esm", minify: true },
     ...{ metafile: true, write: false },
   });
   return outputFiles.map(({ path, text }) => {

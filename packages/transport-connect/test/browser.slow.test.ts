@@ -62,7 +62,6 @@ test("the bundle runs with only browser globals, over HTTP/1.1", async () => {
     platform: "browser",
     format: "iife",
     globalName: "program",
-    target: "es2022",
     write: false,
     metafile: true,
     logLevel: "silent",

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { run } from "./run.ts";
 
 /** The oldest is the one that the packages' `engines` name. */
-const VERSIONS = { oldest: "26.0.0", newest: "latest", tooOld: "18" } as const;
+const VERSIONS = { oldest: "26.15.1", newest: "latest", tooOld: "18" } as const;
 
 export type NodeVersion = keyof typeof VERSIONS;
 

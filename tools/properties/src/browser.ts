@@ -79,7 +79,6 @@ export async function serveProgram(entry: string, options: BuildOptions = {}): P
     entryPoints: [entry],
     bundle: true,
     platform: "browser",
-    target: "es2022",
     globalName: "program",
     ...options,
     write: false,

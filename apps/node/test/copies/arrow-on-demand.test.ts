@@ -30,7 +30,7 @@ async function newPage(splitting = true) {
     absWorkingDir: directory.path,
     outdir: ".",
     outExtension: { ".js": ".mjs" },
-    ...{ bundle: true, splitting, format: "esm", target: "es2022", metafile: true },
+    ...{ bundle: true, splitting, format: "esm", metafile: true },
   });
   const codec = join(
     directory.path,

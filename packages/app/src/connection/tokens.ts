@@ -115,7 +115,8 @@ export function invalid(why: string): CallError {
 export function subjectOf(token: string | undefined): string {
   if (token === undefined) return "";
   try {
-    return `user ${JSON.parse(atob(token.split(".")[1]!.replaceAll("-", "+").replaceAll("_", "/"))).sub}`;
+    const claims = Uint8Array.fromBase64(token.split(".")[1]!, { alphabet: "base64url" });
+    return `user ${JSON.parse(new TextDecoder().decode(claims)).sub}`;
   } catch {
     return "client";
   }

@@ -68,8 +68,7 @@ function ruleValueOf(type: DataType, value: unknown): RuleValue {
   if (typeof value === "bigint") return String(value);
   if (DataType.isDictionary(type)) return ruleValueOf(type.dictionary, value);
   if (DataType.isDecimal(type)) return `${integerOfWords(value as Uint32Array)}e${-type.scale}`;
-  if (isUint8Array(value))
-    return `\\x${Array.from(value, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
+  if (isUint8Array(value)) return `\\x${value.toHex()}`;
   if (Array.isArray(value)) return value.map((item) => ruleValueOf(type.children[0]!.type, item));
   if (!DataType.isStruct(type))
     throw new KhonsuError("KHONSU_UNSUPPORTED_TYPE", `A column of ${typeText(type)} cannot have a default`);

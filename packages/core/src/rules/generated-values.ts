@@ -19,8 +19,7 @@ export function generatorOf(
   if (by.kind === "now") return clockOf(field);
   if (by.kind === "uuid") {
     const type = valueType(field);
-    if (holdsText(field))
-      return () => uuidOfDigits(newUuid(by.version).reduce((text, byte) => text + HEX[byte], ""));
+    if (holdsText(field)) return () => uuidOfDigits(newUuid(by.version).toHex());
     const isBytes = DataType.isFixedSizeBinary(type) && type.byteWidth === UUID_BYTES;
     return isBytes ? () => byteString(newUuid(by.version), 0, UUID_BYTES) : undefined;
   }
@@ -38,7 +37,6 @@ function clockOf(field: Field): (() => Cell) | undefined {
 }
 
 const UUID_BYTES = 16;
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 /** A call of the platform costs as much as an insert, so it serves many UUIDs. */
 const random = new Uint8Array(256 * UUID_BYTES);
 let used = random.length;

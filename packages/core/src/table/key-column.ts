@@ -103,10 +103,9 @@ export function showKey(type: DataType, value: KeyValue): string {
   if (typeof value !== "string") return String(value);
   const bytes = Uint8Array.from(value, (character) => character.charCodeAt(0));
   if (TEXT_TYPES.has(type.typeId)) return JSON.stringify(new TextDecoder().decode(bytes));
-  const digits = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0"));
-  if (type.typeId !== Type.Decimal) return `0x${digits.join("")}`;
+  if (type.typeId !== Type.Decimal) return `0x${bytes.toHex()}`;
   const { scale, bitWidth } = type as Decimal;
-  return `${BigInt.asIntN(bitWidth, BigInt(`0x${digits.reverse().join("")}`))}e${-scale}`;
+  return `${BigInt.asIntN(bitWidth, BigInt(`0x${bytes.reverse().toHex()}`))}e${-scale}`;
 }
 
 const TEXT_TYPES: ReadonlySet<Type> = new Set([Type.Utf8, Type.LargeUtf8, Type.Utf8View]);

@@ -72,10 +72,7 @@ function plain(text: string, cell: (text: string) => string): string {
  * Quotes text that would otherwise be read differently, for example because of leading or trailing blanks.
  */
 function cellWriter({ delimiter = ",", escapesFormulas = true }: CsvStyle): (text: string) => string {
-  const special = new RegExp(
-    `^$|^\\s|\\s$|["\\r\\n]|${delimiter.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}`,
-    "u",
-  );
+  const special = new RegExp(`^$|^\\s|\\s$|["\\r\\n]|${RegExp.escape(delimiter)}`, "u");
   const quoted = (text: string) => (special.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
   return escapesFormulas ? (text) => quoted(escapeFormula(text)) : quoted;
 }

@@ -1,11 +1,10 @@
 /** Compresses and decompresses whole files. */
 
 import { pipeline } from "node:stream";
-import { createGunzip, createGzip, createZstdCompress } from "node:zlib";
+import { createGunzip, createGzip, createZstdCompress, createZstdDecompress } from "node:zlib";
 import { messageOf } from "@khonsu/core/errors";
 import { FileError } from "../file-error.ts";
 import type { Wrapping } from "./formats.ts";
-import { zstdBytes } from "./zstd.ts";
 
 const CHUNK_BYTES = 2 ** 17;
 
@@ -24,9 +23,11 @@ export async function* unwrapped(
   name: string,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* wrapping === "gzip"
-      ? through(source, createGunzip({ chunkSize: CHUNK_BYTES }))
-      : zstdBytes(source);
+    const decompressor =
+      wrapping === "gzip"
+        ? createGunzip({ chunkSize: CHUNK_BYTES })
+        : createZstdDecompress({ chunkSize: CHUNK_BYTES, rejectGarbageAfterEnd: true });
+    yield* through(source, decompressor);
   } catch (error) {
     if (error instanceof FileError) throw error;
     const what = wrapping === "gzip" ? "gzip" : "Zstandard";

@@ -1,80 +1,15 @@
-/**
- * CRC-32C (Castagnoli), and the checksums of entries and of the log that are built from it.
- *
- * The computation takes sixteen bytes at a time (slicing, Kounavis & Berry 2005). The package has its
- * own implementation because it uses no dependency and no platform API. Tests check it against the published
- * test vectors.
- */
+/// <reference path="./zlib.d.ts" />
+/** The checksums of entries and of the log, which are built from CRC-32C (Castagnoli). */
+import { crc32c as nativeCrc32c } from "node:zlib";
 import type { Entry } from "./entry.ts";
 import type { Slot } from "./slot.ts";
-
-const POLYNOMIAL = 0x82f63b78;
-/** V8 stores up to this many bytes without an `ArrayBuffer`. A view would make it allocate one. */
-const UNBUFFERED_BYTES_MAX = 64;
-/** V8 optimizes a function that is called often sooner, and better, than one long loop. */
-const BLOCK_BYTES = 2048;
-const TABLES = makeTables();
-
-function makeTables(): Int32Array {
-  const tables = new Int32Array(16 * 256);
-  for (let byte = 0; byte < 256; byte++) {
-    let crc = byte;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
-    tables[byte] = crc;
-  }
-  for (let i = 256; i < tables.length; i++) {
-    const previous = tables[i - 256]!;
-    tables[i] = (previous >>> 8) ^ tables[previous & 0xff]!;
-  }
-  return tables;
-}
 
 /**
  * The CRC-32C of `bytes`, from 0 to 2^32 - 1. With `previous`, the checksum of the earlier bytes followed by
  * `bytes`.
  */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
-  const t = TABLES;
-  let crc = ~previous;
-  let i = 0;
-  if (bytes.length > UNBUFFERED_BYTES_MAX) {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    i = bytes.length - (bytes.length % 16);
-    for (let from = 0; from < i; from += BLOCK_BYTES)
-      crc = addBlock(crc, view, from, Math.min(i, from + BLOCK_BYTES));
-  }
-  while (i < bytes.length) crc = (crc >>> 8) ^ t[(crc ^ bytes[i++]!) & 0xff]!;
-  return ~crc >>> 0;
-}
-
-/** Continues the checksum with a multiple of 16 bytes. */
-function addBlock(before: number, view: DataView, from: number, to: number): number {
-  const t = TABLES;
-  let crc = before;
-  for (let i = from; i < to; i += 16) {
-    const a = crc ^ view.getInt32(i, true);
-    const b = view.getInt32(i + 4, true);
-    const c = view.getInt32(i + 8, true);
-    const d = view.getInt32(i + 12, true);
-    crc =
-      t[768 + (d & 0xff)]! ^
-      t[512 + ((d >>> 8) & 0xff)]! ^
-      t[256 + ((d >>> 16) & 0xff)]! ^
-      t[d >>> 24]! ^
-      t[1792 + (c & 0xff)]! ^
-      t[1536 + ((c >>> 8) & 0xff)]! ^
-      t[1280 + ((c >>> 16) & 0xff)]! ^
-      t[1024 + (c >>> 24)]! ^
-      t[2816 + (b & 0xff)]! ^
-      t[2560 + ((b >>> 8) & 0xff)]! ^
-      t[2304 + ((b >>> 16) & 0xff)]! ^
-      t[2048 + (b >>> 24)]! ^
-      t[3840 + (a & 0xff)]! ^
-      t[3584 + ((a >>> 8) & 0xff)]! ^
-      t[3328 + ((a >>> 16) & 0xff)]! ^
-      t[3072 + (a >>> 24)]!;
-  }
-  return crc;
+  return nativeCrc32c(bytes, previous >>> 0);
 }
 
 /**

@@ -1,3 +1,4 @@
+/// <reference path="./zlib.d.ts" />
 /**
  * Detects damage in a LevelDB log file. LevelDB silently skips unreadable parts of its log. That may be a
  * torn end, the group that was being written when the process died. But it may also be a group that was
@@ -7,10 +8,8 @@
  * The format (LevelDB, doc/log_format.md): a log has blocks of 32 KiB, and a block has fragments. A fragment
  * has a masked CRC-32C of its type and data, a length, and a type: a whole record, or the first, a middle or
  * the last part of one. Up to 6 bytes at the end of a block may be unused, and are zero.
- *
- * CRC-32C comes from the package `crc-32`, which is small and has neither dependencies nor native code.
  */
-import crc32c from "crc-32/crc32c.js";
+import { crc32c } from "node:zlib";
 
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
@@ -48,7 +47,7 @@ function readableFragment(bytes: Uint8Array, at: number): number | undefined {
   const length = lengthAt(bytes, at);
   const type = bytes[at + 6]!;
   if (type < FULL || type > LAST || HEADER_BYTES + length > room) return undefined;
-  const checksum = crc32c.buf(bytes.subarray(at + 6, at + HEADER_BYTES + length));
+  const checksum = crc32c(bytes.subarray(at + 6, at + HEADER_BYTES + length));
   return masked(checksum) === uint32At(bytes, at) ? type : undefined;
 }
 

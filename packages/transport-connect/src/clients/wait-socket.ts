@@ -103,8 +103,5 @@ export class WaitSocket {
 
 function protocolsFor(authorization: string | undefined): string[] {
   if (authorization === undefined) return [SOCKET_PROTOCOL];
-  const hex = Array.from(new TextEncoder().encode(authorization), (byte) =>
-    byte.toString(16).padStart(2, "0"),
-  );
-  return [SOCKET_PROTOCOL, AUTHORIZATION_PROTOCOL + hex.join("")];
+  return [SOCKET_PROTOCOL, AUTHORIZATION_PROTOCOL + new TextEncoder().encode(authorization).toHex()];
 }

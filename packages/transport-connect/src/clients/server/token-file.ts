@@ -127,7 +127,7 @@ function readText(path: string): string {
     const bytes = readFileSync(path);
     // Tools of Windows write a byte-order mark, and some UTF-16.
     const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
-    return new TextDecoder(encoding).decode(bytes);
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (cause) {
     throw invalid(path, messageOf(cause), cause);
   }
