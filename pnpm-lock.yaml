@@ -21,7 +21,6 @@ overrides:
   khonsu>@khonsu/testkit: '-'
   khonsu>@khonsu/threads: '-'
   khonsu>@khonsu/transport-connect: '-'
-  khonsu>khonsu-workspace: '-'
 
 importers:
 

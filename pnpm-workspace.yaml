@@ -40,4 +40,3 @@ overrides:
   "khonsu>@khonsu/testkit": "-"
   "khonsu>@khonsu/threads": "-"
   "khonsu>@khonsu/transport-connect": "-"
-  "khonsu>khonsu-workspace": "-"

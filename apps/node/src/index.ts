@@ -1,7 +1,7 @@
 // The package's exports for programs that embed a node.
 
-export type { DeprecatedSettings, NodeConfig, NodeConfigInput } from "./deprecated.ts";
 export { NodeError, type NodeErrorCode } from "./node/config/errors.ts";
+export type { NodeConfig, NodeConfigInput } from "./node/config/schema.ts";
 export type { HttpRoute } from "./node/http/http-routes.ts";
 export type {
   ClockStatus,

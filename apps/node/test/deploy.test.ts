@@ -47,9 +47,8 @@ test("the dashboard queries metrics and labels that a node serves", async () => 
       }
     }
   }
-  // The dashboard shows every metric of Khonsu, except older names of counters and the parts of histograms
-  // other than their buckets.
-  const isLeftOut = /_(sum|count|applied|turns_granted|turns_expired|turns_denied)$/;
+  // The dashboard shows every metric of Khonsu, except the parts of histograms other than their buckets.
+  const isLeftOut = /_(sum|count)$/;
   const own = [...served.keys()].filter((name) => name.startsWith("khonsu_") && !isLeftOut.test(name));
   expect(own.filter((name) => !asked.has(name))).toEqual([]);
 });

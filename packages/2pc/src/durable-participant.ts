@@ -114,11 +114,6 @@ export class DurableParticipant<P, V, R, S> {
     await this.#enqueue({ kind: "floor", floor: threshold });
   }
 
-  /** @deprecated Use `raiseThreshold`. */
-  raiseFloor(threshold: Timestamp): Promise<void> {
-    return this.raiseThreshold(threshold);
-  }
-
   /** Replaces the log with a checkpoint, after all earlier requests. */
   async compact(): Promise<void> {
     await this.#serialized(() =>

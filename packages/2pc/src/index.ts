@@ -12,7 +12,13 @@ export type { CoordinatorEffect, CoordinatorState, Result, Task, Proposal } from
 export { DEFAULT_PACE, type PaceOptions, paceOptions } from "./options.ts";
 export { type OutcomeClass, outcomeClass } from "./outcome-class.ts";
 export { type Beginning, PacedCoordinator, type PacedCoordinatorOptions } from "./paced-coordinator.ts";
-export { Recovery, type RecoveryOptions, type Rescue, type Unfinished } from "./recovery.ts";
+export {
+  DEFAULT_RECOVERY_DELAY_TICKS,
+  Recovery,
+  type RecoveryOptions,
+  type Rescue,
+  type Unfinished,
+} from "./recovery.ts";
 
 // Participants: `OutcomeTable` for a replicated log, `DurableParticipant` for the log of a single store.
 export { DurableParticipant, type DurableRecord, type ParticipantStore } from "./durable-participant.ts";

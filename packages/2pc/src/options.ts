@@ -21,8 +21,6 @@ export interface PaceOptions {
    * recovery. Default: 1000.
    */
   readonly completeTimeoutTicks: number;
-  /** @deprecated Use `recoveryDelayTicks` of `RecoveryOptions`. */
-  readonly patienceTicks: number;
 }
 
 export const DEFAULT_PACE: PaceOptions = {
@@ -32,7 +30,6 @@ export const DEFAULT_PACE: PaceOptions = {
   decideTimeoutTicks: 200,
   inquireTimeoutTicks: 100,
   completeTimeoutTicks: 1000,
-  patienceTicks: 150,
 };
 
 /** @throws RangeError if an option is not an integer of 1 or more */

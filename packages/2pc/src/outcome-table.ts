@@ -80,11 +80,6 @@ export class OutcomeTable<P, V, R> {
     return this.#threshold;
   }
 
-  /** @deprecated Use `threshold`. */
-  get floor(): Timestamp {
-    return this.#threshold;
-  }
-
   /** The number of entries. */
   get size(): number {
     return this.#unfinished.size + this.#settled.size + this.#finished.size;
@@ -140,11 +135,6 @@ export class OutcomeTable<P, V, R> {
     this.#threshold = threshold;
     this.#settled.deleteUpTo(threshold);
     this.#finished.deleteUpTo(threshold);
-  }
-
-  /** @deprecated Use `raiseThreshold`. */
-  raiseFloor(threshold: Timestamp): void {
-    this.raiseThreshold(threshold);
   }
 
   /**

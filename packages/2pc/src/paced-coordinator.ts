@@ -78,11 +78,6 @@ export class PacedCoordinator<P, V, R> {
     return this.#step({ kind: "answered", from, status });
   }
 
-  /** @deprecated Use `receive`. */
-  answered(from: ParticipantId, status: Status<V, R>): readonly CoordinatorEffect<P, V, R>[] {
-    return this.receive(from, status);
-  }
-
   /** Called when the client cancels. */
   cancel(): readonly CoordinatorEffect<P, V, R>[] {
     return this.#step({ kind: "cancelled" });

@@ -7,7 +7,7 @@
  * TP-11: recovery repeats this until the transaction is finished, so no outage outlasts its cause.
  */
 import { Jitter } from "./jitter.ts";
-import { checkedTicks, type PaceOptions, paceOptions } from "./options.ts";
+import { checkedTicks } from "./options.ts";
 import type { ParticipantId, TransactionId } from "./transaction-id.ts";
 import { TransactionMap } from "./transaction-map.ts";
 
@@ -18,7 +18,9 @@ export interface Rescue {
   readonly participants: readonly ParticipantId[];
 }
 
-export interface RecoveryOptions extends Partial<PaceOptions> {
+export const DEFAULT_RECOVERY_DELAY_TICKS = 150;
+
+export interface RecoveryOptions {
   /**
    * The seed of the random delays. Different seeds keep nodes from recovering the same transaction at the
    * same time.
@@ -64,10 +66,9 @@ export class Recovery {
 
   /** @throws RangeError if an option is out of range */
   constructor(table: Unfinished, options: RecoveryOptions) {
-    const { seed, recoveryDelayTicks, ...pace } = options;
-    const { patienceTicks } = paceOptions(pace);
+    const { seed, recoveryDelayTicks = DEFAULT_RECOVERY_DELAY_TICKS } = options;
     this.#table = table;
-    this.#delayTicks = checkedTicks("recoveryDelayTicks", recoveryDelayTicks ?? patienceTicks);
+    this.#delayTicks = checkedTicks("recoveryDelayTicks", recoveryDelayTicks);
     this.#jitter = new Jitter(seed);
   }
 

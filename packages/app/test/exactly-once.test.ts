@@ -238,12 +238,6 @@ describe("stored data", () => {
     return await resultsOf(subject, calls);
   }
 
-  test("of format 1 expires, so its calls do not run again", async () => {
-    const rows = [{ key: keyOf(first), value: '{"result":7}' }];
-    const ids = [first, "1700000000100-0123456789abcdef"];
-    expect(await repliesAfter("accounts/khonsu.calls.v1", rows, ids)).toEqual(["KHONSU_OUTCOME_EXPIRED", 1]);
-  });
-
   test("of format 2 is returned", async () => {
     const chunk = `\n${keyOf(first)}\t{"result":{"$bigint":"7"}}\n${keyOf(second)}\t`;
     const rows = [

@@ -7,7 +7,6 @@
  */
 
 export { varintSize, writeVarint } from "@khonsu/core/internal";
-export { double, omitted, presentDouble } from "./deprecated.ts";
 export { ByteQueue } from "./protobuf/byte-queue.ts";
 export {
   append,

@@ -16,7 +16,6 @@ export type {
   WatchedRange,
 } from "./client/etcd.ts";
 export { EtcdClient, type EtcdClientOptions } from "./client/etcd-client.ts";
-export type { Operation } from "./deprecated.ts";
 export { EtcdError, type EtcdErrorCode } from "./errors.ts";
 export { EtcdLogs, type EtcdLogsOptions } from "./etcd-logs.ts";
 export type {

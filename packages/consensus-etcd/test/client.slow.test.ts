@@ -79,7 +79,7 @@ describe.runIf(hasEtcd)("the etcd client", () => {
     await etcd.ready(tls);
     const client = connect({ endpoints: etcd.endpoints, tls });
     expect(await client.txn(put("secret"))).toMatchObject({ succeeded: true });
-    const stranger = connect({ endpoints: etcd.endpoints, tls: { authority: ca.certificate } });
+    const stranger = connect({ endpoints: etcd.endpoints, tls: { ca: ca.certificate } });
     await expect(stranger.range({ key })).rejects.toMatchObject({ code: "KHONSU_ETCD_UNREACHABLE" });
   });
 

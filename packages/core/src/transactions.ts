@@ -3,16 +3,6 @@
  * that embedded and cluster transactions share: the retry loop, scopes, and option validation.
  */
 
-export {
-  type Baselines,
-  ChangedRow,
-  checkKeyUnchanged,
-  DELETED,
-  RowChange,
-  RowsOperation,
-  type RowWrite,
-  rowOf,
-} from "./deprecated.ts";
 export { WriteSet } from "./isolation/write-set.ts";
 export { awaitChange, type LiveHost } from "./live/live-host.ts";
 export { live } from "./live/live-query.ts";

@@ -24,8 +24,6 @@ export { ownBatch, retypeBatch } from "./arrow/retype.ts";
 export { sameSchema } from "./arrow/same-schema.ts";
 export { assertRowsFit, assertSchemaFits } from "./arrow/schema.ts";
 export { type Identity, identityReader } from "./arrow/value-identity.ts";
-export type { ChangedPlaces } from "./deprecated.ts";
-export { addLoads, type Load, loadOf } from "./deprecated.ts";
 export { keysIn } from "./engine/batch-keys.ts";
 export { xxHash32 } from "./ipc/checksum.ts";
 export { type EncodedBatch, encodeFlatBatch } from "./ipc/flat-batch.ts";
@@ -47,7 +45,7 @@ export { StreamWriter, writeStream } from "./ipc/stream-writer.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
 export type { ChunkedValue } from "./table/chunked-value.ts";
 export { describeKey, type KeyColumns, keyColumnIndex } from "./table/key-column.ts";
-export type { ChangedRowIds, RowTable, TableChanges, TableChunk } from "./table/row-table.ts";
+export type { ChangedRowIds, RowTable, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./values/rows.ts";
 export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";
 export {

@@ -3,25 +3,6 @@
  * terminal.
  */
 
-export {
-  type BatchesInput,
-  type BatchesOptions,
-  batchesInput,
-  createReplacement,
-  delimiterOf,
-  formatOf,
-  jsonRows,
-  type ListedFile,
-  listFiles,
-  outputFormat,
-  type Partition,
-  print,
-  readListed,
-  STANDARD,
-  STDIN_NAME,
-  type Terminal,
-  wholeInput,
-} from "./deprecated.ts";
 export { FileError, type FileErrorCode } from "./file-error.ts";
 export { type RowsInput, readWhole, type WholeOptions } from "./read-whole.ts";
 export { type FilesOptions, readFiles } from "./source/read-files.ts";

@@ -5,7 +5,6 @@
 
 /** The gRPC status codes, for `statusOf`. */
 export { Code } from "@connectrpc/connect";
-export { type ActionCall, callAction } from "./deprecated.ts";
 export { FlightError, type FlightErrorCode } from "./flight-error.ts";
 export { createFlightServer, type FlightServer, type FlightServerOptions } from "./flight-server.ts";
 export type {

@@ -13,26 +13,6 @@
 export type { Ballot } from "./ballot.ts";
 export { compareBallots, formatBallot, ZERO_BALLOT } from "./ballot.ts";
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
-export {
-  acceptQuorumSize,
-  chainAfter,
-  compareReplicas,
-  consecutiveQuorumsMeet,
-  crc32c,
-  entryChecksum,
-  foundingConfiguration,
-  invariant,
-  isAcceptQuorum,
-  isPrepareQuorum,
-  maxBallot,
-  type Outcome,
-  prepareQuorumSize,
-  quorumsMeet,
-  type StagedImage,
-  type Standing,
-  sameBallot,
-  type UnsealedEntry,
-} from "./deprecated.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
 export {

@@ -1,7 +1,6 @@
 /** `@khonsu/sql`: SQL over the tables of Khonsu. Start at `sql.ts`, and then at `database.ts`. */
 
 export { type SessionOptions, SqlDatabase } from "./database.ts";
-export { type Outcome, type Statements, splitStatements } from "./deprecated.ts";
 export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { EngineOptions } from "./query/engine-host.ts";

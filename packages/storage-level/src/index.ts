@@ -8,14 +8,6 @@
  * instead of this file.
  */
 export type { LevelDatabase } from "./database.ts";
-export {
-  type DiskSize,
-  FreeSpace,
-  type FreeSpaceOptions,
-  makeDirectory,
-  type Operation,
-  syncDirectory,
-} from "./deprecated.ts";
 export { LevelStorage } from "./node/level-storage.ts";
 export type { LevelStorageOptions, OpenedStorageOptions, SalvageOptions } from "./options.ts";
 export type { BatchOperation } from "./write-batch.ts";

@@ -4,5 +4,5 @@
 export { ClusterClient } from "./clients/cluster-client.ts";
 export { type BrowserOptions, connectCluster } from "./clients/connect-browser.ts";
 export type { TransactionOutcome } from "./clients/outcome.ts";
-export type { ClientTimeouts, RemotePatience, RemoteTimeouts } from "./clients/remote-cluster.ts";
+export type { ClientTimeouts } from "./clients/remote-cluster.ts";
 export { TransportError, type TransportErrorCode } from "./errors.ts";

@@ -22,7 +22,7 @@ export async function gitUrl(folder: string): Promise<void> {
     await installAndUse(npm, "11.12");
     const { dependencies } = JSON.parse(readFileSync(join(npm.folder, "package.json"), "utf8"));
     assert.equal(dependencies.khonsu, URL);
-    const names = JSON.stringify(["@khonsu/core", "khonsu/core", "khonsu-workspace/core"]);
+    const names = JSON.stringify(["@khonsu/core", "khonsu/core"]);
     const classes = `new Set(await Promise.all(${names}.map(async (name) => (await import(name)).Khonsu)))`;
     assert.equal(
       await run(npm, "node", "--input-type=module", "--eval", `console.log(${classes}.size)`),

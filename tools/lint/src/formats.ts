@@ -50,7 +50,7 @@ const FORMATS: Readonly<Record<string, readonly Declarations[]>> = {
   "app's WebSocket": [[ANYWHERE, /"\/app\/socket\.v(\d+)"/]],
   "items on that WebSocket": [["app/src/connection/", /const HELLO\w* = "p[io]ng (\d+)"/]],
   "forwarded calls": [[ANYWHERE, /"app\.v(\d+)"/]],
-  "`khonsu.calls`": [[ANYWHERE, /format = (\d+)\).*khonsu\.calls\.v\$/], systemTable("calls")],
+  "`khonsu.calls`": [systemTable("calls")],
   "`khonsu.routes`": [systemTable("routes")],
   "`khonsu.migrations`": [systemTable("migrations")],
   "`khonsu.deployment`": [systemTable("deployment")],

@@ -38,14 +38,14 @@ export function upwardImports(folder: string, layers: readonly string[]): string
 
 /**
  * The groups of subfolders and files directly in `folder` that import each other in a cycle, each sorted.
- * Tests are exempt. So is `deprecated.ts`, which is at the top whichever folder it serves.
+ * Tests are exempt.
  */
 export function cyclesOfParts(folder: string): string[][] {
   const partOf = (file: string) => relative(folder, file).split(sep)[0]!;
   const edges = new Map<string, string[]>();
   for (const [file, imported] of importsIn(folder)) {
     const part = partOf(file);
-    if (file.endsWith(".test.ts") || part === "deprecated.ts") continue;
+    if (file.endsWith(".test.ts")) continue;
     edges.set(part, [...(edges.get(part) ?? []), ...imported.map(partOf).filter((other) => other !== part)]);
   }
   return cyclesOf(edges).map((cycle) => cycle.sort());

@@ -7,9 +7,6 @@ import { dirname, join, relative, sep } from "node:path";
 import type { Package } from "./packages.ts";
 import { replaceSpecifiers } from "./specifiers.ts";
 
-/** The former name of the installed repository. The entry modules are also a package of this name. */
-export const FORMER_NAME = "khonsu-workspace";
-
 export function assemble(packages: readonly Package[], target: string): void {
   const modules = new Map(packages.flatMap((from) => modulesOf(from, target)));
   for (const { name, directory, manifest } of packages) {
@@ -35,9 +32,6 @@ export function assemble(packages: readonly Package[], target: string): void {
     write(`${entry}.js`, code);
     write(`${entry}.d.ts`, code);
   }
-  const exports = { "./*": { types: "./*.d.ts", default: "./*.js" } };
-  const alias = { name: FORMER_NAME, version: packages[0]?.manifest.version, type: "module", exports };
-  write(join(target, "entries/package.json"), `${JSON.stringify(alias, undefined, 2)}\n`);
 }
 
 /** The modules that a package exports, each with the file that will hold it. */

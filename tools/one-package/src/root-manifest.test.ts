@@ -6,7 +6,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { FORMER_NAME } from "./assemble.ts";
 import { ROOT, readPackages } from "./packages.ts";
 
 const root = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
@@ -28,12 +27,9 @@ test("the root depends on the packages' build dependencies, even those that are 
   expect(root.devDependencies).toMatchObject(Object.fromEntries(optional));
 });
 
-test("the root installs each package under its name, and itself under its former name", () => {
+test("the root installs each package under its name", () => {
   const built = readPackages().map(({ name, manifest }) => [manifest.name, `file:dist/packages/${name}`]);
-  expect(root.optionalDependencies).toEqual({
-    ...Object.fromEntries(built),
-    [FORMER_NAME]: "file:dist/entries",
-  });
+  expect(root.optionalDependencies).toEqual(Object.fromEntries(built));
 });
 
 test("a checkout omits the dependencies that only an installation from the git URL needs", () => {

@@ -1,7 +1,7 @@
 /** Starts a node in the current process, for programs that embed one. */
 import type { ProtocolRange } from "@khonsu/transport-connect/internal";
-import type { NodeConfigInput } from "../deprecated.ts";
 import { resolveConfig } from "../node/config/load.ts";
+import type { NodeConfigInput } from "../node/config/schema.ts";
 import type { HttpRoute } from "../node/http/http-routes.ts";
 import type { RunningNode } from "../node/running-node.ts";
 import { KhonsuNode } from "./khonsu-node.ts";

@@ -8,23 +8,19 @@ import { join } from "node:path";
 import { makeDirectory } from "@khonsu/storage-level/internal";
 import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { Document } from "yaml";
-import { namesOf } from "../deprecated.ts";
 import { CommandError } from "../failure.ts";
 import { TOKEN_FILE, TOKENS_FILE } from "../home/node-token.ts";
 import { readSecret } from "../node/config/cluster-secret.ts";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfig } from "../node/config/schema.ts";
 import { parseSettings } from "../node/config/settings-text.ts";
+import { convertFormat1, HEADING } from "../node/migrations/start-config.ts";
 import { addressOf } from "../node/own-address.ts";
 import { readText } from "../read-text.ts";
 
 export const CONFIG_FILE = "khonsu.config.yaml";
 
 export const SECRET_FILE = "cluster.secret";
-
-/** The first line of the configuration, which also tells its format. Format 1 had no number. */
-const HEADING = " Made by khonsu start (format 2). khonsu serve --config runs the same node with this file.";
-const HEADING_1 = "Made by khonsu start. ";
 
 /**
  * The security settings that are the same on all nodes of a cluster: the cluster secret, TLS, and client
@@ -110,16 +106,10 @@ export async function createNode(
   await write(folder, settings);
 }
 
-/**
- * Converts a configuration of format 1. Releases up to 0.5.0 wrote their default `pages: public` into that of
- * each node that joined on the same machine, where it would now pass for the user's choice.
- */
+/** Stores the configuration in the current format, if an earlier release wrote it. */
 export async function migrateNode(folder: string): Promise<void> {
   const settings = await read(folder);
-  if (!settings.commentBefore?.includes(HEADING_1)) return;
-  settings.commentBefore = settings.commentBefore.replace(/ Made by khonsu start\. .*/, HEADING);
-  for (const value of ["public", "everybody"]) if (settings.get("pages") === value) settings.delete("pages");
-  await write(folder, settings);
+  if (convertFormat1(settings)) await write(folder, settings);
 }
 
 /** Makes the node require the tokens in its folder at all later starts. */
@@ -135,9 +125,7 @@ export async function moveNode(folder: string, host: string, port: number): Prom
   if (settings.getIn(["listen", "host"]) === host && settings.getIn(["listen", "port"]) === port) return;
   settings.setIn(["listen", "host"], host);
   settings.setIn(["listen", "port"], port);
-  for (const name of namesOf("bootstrap")) {
-    if (settings.hasIn([name, 0])) settings.setIn([name, 0, "address"], addressOf(host, port));
-  }
+  if (settings.hasIn(["bootstrap", 0])) settings.setIn(["bootstrap", 0, "address"], addressOf(host, port));
   await write(folder, settings);
 }
 

@@ -3,7 +3,7 @@
  * transfers in a bank. Each client fails over automatically.
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
-import type { MicroOp, Operation, Outcome } from "@khonsu/testkit/history";
+import type { MicroOp, Operation, OperationStatus } from "@khonsu/testkit/history";
 import { executeStep, type Prng } from "@khonsu/testkit/simulator";
 import type { AbstractTransaction, TransactionReport } from "@khonsu/testkit/workloads";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
@@ -18,7 +18,7 @@ const NOT_APPLIED: ReadonlySet<string> = new Set([
   "KHONSU_CLOCK_SKEW",
 ]);
 
-export function outcomeOf(error: unknown): Outcome {
+export function outcomeOf(error: unknown): OperationStatus {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   return NOT_APPLIED.has(code) ? "fail" : "unknown";
 }

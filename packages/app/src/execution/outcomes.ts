@@ -32,7 +32,7 @@ export interface OutcomeKey {
 }
 
 /** The number is that of the format. */
-export const outcomeTableName = (route: string, format = 2) => tableOfRoute(route, `khonsu.calls.v${format}`);
+export const outcomeTableName = (route: string) => tableOfRoute(route, "khonsu.calls.v2");
 
 export function outcomeTable(tx: TransactionContext, route: string) {
   return tx.table(outcomeTableName(route), OutcomeRow);
@@ -91,15 +91,9 @@ async function createTable(tx: TransactionContext, route: string): Promise<void>
   outcomeTable(tx, route).upsert({ key: THRESHOLD, value: "" });
 }
 
-/** Creates the table of a route before its first call. The ids that format 1 may know become expired. */
+/** Creates the table of a route before its first call. */
 export async function prepareOutcomes(tx: TransactionContext, route: string): Promise<void> {
-  const former = outcomeTableName(route, 1);
-  const threshold = await readThreshold(tx, route);
-  if ((await tx.describeTable(former)) === undefined) return;
-  const { rows } = await tx.table(former, OutcomeRow).page({ reverse: true, limit: 2 });
-  const windows = rows.map(({ key, value }) => windowOf(key === THRESHOLD ? value : key));
-  outcomeTable(tx, route).upsert({ key: THRESHOLD, value: [threshold, ...windows].sort().at(-1)! });
-  tx.delete(former);
+  await readThreshold(tx, route);
 }
 
 /** The reply in the call's own row; undefined if it has none yet. */

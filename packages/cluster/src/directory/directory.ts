@@ -12,7 +12,6 @@ import { BackgroundTimer } from "../time/background-timer.ts";
 import { jittered, pause } from "../time/pause.ts";
 import { encodeDirectoryCommand } from "./codec.ts";
 import type { DirectoryCommand, DirectoryOutcome, DirectoryRefusal } from "./command.ts";
-import { withShifts } from "./migration-changes.ts";
 import type { DirectoryRequest, DirectoryResponse } from "./request.ts";
 import { DIRECTORY_GROUP, type DirectoryState } from "./state.ts";
 
@@ -34,9 +33,7 @@ export interface DirectoryOptions {
   readonly self: number;
   readonly runtime: Runtime;
   /** Required, unless `ask` is given. */
-  readonly call?: CallNode;
-  /** @deprecated Use `call`. */
-  readonly ask?: CallNode;
+  readonly call: CallNode;
   /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** How long the node tries to make a change, in milliseconds. Default 10,000. */
@@ -57,7 +54,7 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
-    this.#call = options.call ?? options.ask!;
+    this.#call = options.call;
     this.#timer = new BackgroundTimer(options.runtime);
     this.#schedulePoll();
   }
@@ -88,7 +85,7 @@ export class Directory {
     const before = this.#state;
     if (before !== undefined && before.clusterId !== state.clusterId) return;
     if (before !== undefined && state.version <= before.version) return;
-    this.#state = withShifts(state);
+    this.#state = state;
     for (const listener of this.#listeners) listener(state);
   }
 

@@ -5,7 +5,7 @@
  */
 
 import { SHARDS_MAX } from "../placement/cluster-layout.ts";
-import { type KeyMigration, type ShiftRecord, type Span, toShift } from "../placement/key-layout.ts";
+import type { KeyMigration, Span } from "../placement/key-layout.ts";
 import { KeyMap } from "../placement/key-map.ts";
 import { LOCK_SHARD } from "../ports/advisory-lock-request.ts";
 import { type Change, Refused } from "./change.ts";
@@ -171,18 +171,4 @@ function withShard(state: DirectoryState, group: number, nodes: readonly number[
 
 function misfit(why: string): Refused {
   return new Refused("KHONSU_SHIFT_REFUSED", `Cannot migrate the keys: ${why}`);
-}
-
-/** @deprecated Use `migrationsOf`. */
-export function shiftsOf(state: Pick<DirectoryState, "migrations" | "shifts">): ShiftRecord {
-  if (state.migrations === undefined && state.shifts !== undefined) return state.shifts;
-  const { done, inFlight, ...others } = migrationsOf(state);
-  return { ...others, done: done.map(toShift), underWay: inFlight && toShift(inFlight) };
-}
-
-/** @deprecated Adds `shifts`. It is not enumerable, so that the next state does not copy it. */
-export function withShifts(state: DirectoryState): DirectoryState {
-  const { migrations } = state;
-  if (migrations === undefined || "shifts" in state) return state;
-  return Object.defineProperty(state, "shifts", { get: () => shiftsOf({ migrations }) });
 }

@@ -6,7 +6,7 @@
  * A single counter assigns the incarnations of members and replicas. A replica with a lower incarnation than
  * its member was on a disk that has since been wiped. It is lost and does not count.
  */
-import type { KeyMigration, RemovedShard, ShiftRecord } from "../placement/key-layout.ts";
+import type { KeyMigration, RemovedShard } from "../placement/key-layout.ts";
 import type { ReplicaIdentity } from "../ports/consensus.ts";
 
 /** The group of the directory's own log. The groups of shards have lower numbers. @internal */
@@ -92,8 +92,6 @@ export interface DirectoryState {
   readonly groups: ReadonlyMap<number, GroupRecord>;
   /** Undefined before the first key migration. */
   readonly migrations?: MigrationRecord | undefined;
-  /** @deprecated Use `migrations`. */
-  readonly shifts?: ShiftRecord | undefined;
   /** Undefined until an operator sets it. */
   readonly growth?: GrowthPolicy | undefined;
 }

@@ -18,8 +18,6 @@ export type ShardChange =
       readonly parts?: number | undefined;
       /** The expected shard epoch, so that a repeated request does not split the shard again. */
       readonly epoch?: number | undefined;
-      /** @deprecated Use `epoch`. */
-      readonly edition?: number | undefined;
     }
   /** Moves all keys of a shard to another one. */
   | { readonly kind: "merge"; readonly shard: number; readonly into: number }
@@ -42,7 +40,7 @@ export function planMigration(state: DirectoryState, change: ShardChange): Direc
     return { kind: "beginMigration", source: change.shard, target: change.into, spans, founders: [] };
   }
   const known = keys.epochOf(change.shard);
-  const { edition = known, epoch = edition, parts = 2 } = change;
+  const { epoch = known, parts = 2 } = change;
   if (epoch < known) return undefined;
   if (epoch > known) {
     const message = `This node does not know yet which keys shard ${change.shard} has now`;

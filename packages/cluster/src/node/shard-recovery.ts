@@ -2,7 +2,7 @@
  * Finds the transactions that a shard's leader has to finish. One may stay prepared for long while another of
  * its participants builds an index (TB-13, UP-11), and recovery would abort it.
  */
-import { DEFAULT_PACE, Recovery, type Rescue } from "@khonsu/2pc";
+import { DEFAULT_RECOVERY_DELAY_TICKS, Recovery, type Rescue } from "@khonsu/2pc";
 import type { ShardLog } from "../replica/shard-log.ts";
 import type { Prepared, ShardStateMachine } from "../shard/state-machine.ts";
 import { graceMs } from "../shard/uploads/payloads.ts";
@@ -23,7 +23,7 @@ export class ShardRecovery {
   /** @param ticksPerLook the ticks between two calls of `due` */
   constructor(machine: ShardStateMachine, seed: number, ticksPerLook: number) {
     this.machine = machine;
-    const recoveryDelayTicks = DEFAULT_PACE.patienceTicks / ticksPerLook;
+    const recoveryDelayTicks = DEFAULT_RECOVERY_DELAY_TICKS / ticksPerLook;
     this.#watch = new Recovery(machine, { seed, recoveryDelayTicks });
   }
 

@@ -40,28 +40,3 @@ export interface KeyLayout {
 export function epochIn(migrations: readonly KeyMigration[], shard: number): number {
   return migrations.findLast(({ source, target }) => source === shard || target === shard)?.number ?? 0;
 }
-
-/** @deprecated Use `KeyMove`, where `giver` is `source` and `taker` is `target`. */
-export interface Shift extends Omit<KeyMigration, "source" | "target"> {
-  readonly giver: number;
-  readonly taker: number;
-}
-
-/** @deprecated Use `MigrationRecord`, where `underWay` is `inFlight`. */
-export interface ShiftRecord {
-  readonly last: number;
-  readonly done: readonly Shift[];
-  readonly underWay: Shift | undefined;
-  readonly isCancelled: boolean;
-  readonly removed: readonly RemovedShard[];
-}
-
-/** @deprecated Only for the deprecated members. */
-export function toShift({ source, target, ...others }: KeyMigration): Shift {
-  return { ...others, giver: source, taker: target };
-}
-
-/** @deprecated Only for the deprecated members. */
-export function fromShift({ giver, taker, ...others }: Shift): KeyMigration {
-  return { ...others, source: giver, target: taker };
-}

@@ -7,7 +7,7 @@
 import type { KeyRange } from "@khonsu/core/isolation";
 import { PARTITION_PREFIX, partitionNameOf } from "@khonsu/core/tables";
 import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
-import { epochIn, fromShift, type KeyMigration, type Shift, type Span, toShift } from "./key-layout.ts";
+import { epochIn, type KeyMigration, type Span } from "./key-layout.ts";
 import type { KeyPlacement } from "./placement.ts";
 import { SpanTable } from "./span-table.ts";
 
@@ -21,8 +21,6 @@ export interface KeyMapOptions {
   readonly delimiter?: string | undefined;
   /** The key migrations since bootstrap. Default: none. */
   readonly migrations?: readonly KeyMigration[] | undefined;
-  /** @deprecated Use `migrations`. */
-  readonly shifts?: readonly Shift[] | undefined;
 }
 
 const EVERYTHING: readonly Span[] = [{ from: 0, to: TOKEN_COUNT }];
@@ -40,7 +38,7 @@ export class KeyMap implements KeyPlacement {
 
   /** @throws RangeError if `shardCount` or `delimiter` is out of range */
   constructor(options: KeyMapOptions) {
-    const { shardCount, delimiter, migrations = options.shifts?.map(fromShift) ?? [] } = options;
+    const { shardCount, delimiter, migrations = [] } = options;
     if (delimiter !== undefined && !(delimiter.length === 1 && delimiter <= "\x7f")) {
       throw new RangeError(
         `The delimiter must be one character of U+0000 to U+007F: it is ${JSON.stringify(delimiter)}`,
@@ -85,16 +83,6 @@ export class KeyMap implements KeyPlacement {
 
   epochOf(shard: number): number {
     return epochIn(this.migrations, shard);
-  }
-
-  /** @deprecated Use `epochOf`. */
-  editionOf(shard: number): number {
-    return this.epochOf(shard);
-  }
-
-  /** @deprecated Use `migrations`. */
-  get shifts(): readonly Shift[] {
-    return this.migrations.map(toShift);
   }
 
   spansOf(shard: number): readonly Span[] {

@@ -1,22 +1,18 @@
 /** The interface that determines which shard a key belongs to, and which nodes have replicas of a shard. */
 import type { KeyRange } from "@khonsu/core/isolation";
-import type { KeyLayout, KeyMigration, RemovedShard, Shift, Span } from "./key-layout.ts";
+import type { KeyLayout, KeyMigration, RemovedShard, Span } from "./key-layout.ts";
 
 /** Maps keys to shards as of one moment. */
 export interface KeyTable {
   readonly shardCount: number;
   readonly delimiter: string | undefined;
   readonly migrations: readonly KeyMigration[];
-  /** @deprecated Use `migrations`. */
-  readonly shifts: readonly Shift[];
   /** The shards that own keys, in ascending order. */
   readonly shards: readonly number[];
   shardOf(key: string): number;
   shardsOf(range: KeyRange): readonly number[];
   hashOf(key: string): number;
   epochOf(shard: number): number;
-  /** @deprecated Use `epochOf`. */
-  editionOf(shard: number): number;
   spansOf(shard: number): readonly Span[];
   ownersOf(spans: readonly Span[]): ReadonlyMap<number, readonly Span[]>;
 }

@@ -200,21 +200,6 @@ export class ShardStateMachine {
     return this.#featureVersion;
   }
 
-  /** @deprecated Use `featureVersion`. */
-  get rules(): number {
-    return this.#featureVersion;
-  }
-
-  /** @deprecated Use `migration`. */
-  get shifting(): ShardMigration {
-    return this.migration;
-  }
-
-  /** @deprecated Use `lastCommittedStart`. */
-  lastCommittedBirth(): number {
-    return this.lastCommittedStart();
-  }
-
   /**
    * The id expiry threshold: ids with a start timestamp at or below it have expired unless an outcome is
    * recorded.

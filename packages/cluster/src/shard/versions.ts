@@ -113,16 +113,6 @@ export class Versions {
     this.#recent.forget(gcThreshold);
   }
 
-  /** @deprecated Use `gcThreshold`. */
-  get floor(): CommitTimestamp {
-    return this.#threshold;
-  }
-
-  /** @deprecated Use `raiseThreshold`. */
-  raiseFloor(gcThreshold: CommitTimestamp): void {
-    this.raiseThreshold(gcThreshold);
-  }
-
   /** Whether a higher GC threshold would release a version. */
   get hasSuperseded(): boolean {
     return !this.#superseded.isEmpty;

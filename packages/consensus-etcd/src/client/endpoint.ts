@@ -14,8 +14,6 @@ import { Auth, KV, Lease, Maintenance, Watch } from "../gen/etcdserverpb/rpc_pb.
 export interface EtcdTls {
   /** The CA of the members' certificates. Default: those that Node trusts. */
   readonly ca?: string | undefined;
-  /** @deprecated Use `ca`. */
-  readonly authority?: string | undefined;
   /** The certificate and key of this client, if etcd requires one. */
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
@@ -56,9 +54,8 @@ export class Endpoint {
   constructor(text: string, tls: EtcdTls | undefined) {
     const url = urlOf(text, tls !== undefined);
     this.address = url.host;
-    const ca = tls?.ca ?? tls?.authority;
     const options: SecureClientSessionOptions = {
-      ...(ca !== undefined && { ca }),
+      ...(tls?.ca !== undefined && { ca: tls.ca }),
       ...(tls?.certificate !== undefined && { cert: tls.certificate }),
       ...(tls?.key !== undefined && { key: tls.key }),
       ...(url.protocol === "https:" && { minVersion: "TLSv1.2" }),

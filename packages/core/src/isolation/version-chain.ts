@@ -111,11 +111,6 @@ export class VersionChain<V> {
     this.newest = new Version<V>(this, BEFORE_ANY, undefined, undefined);
   }
 
-  /** @deprecated Always false, because rows have no chains. */
-  get isName(): boolean {
-    return false;
-  }
-
   /** The version that a snapshot at `timestamp` sees. */
   visibleAt(timestamp: CommitTimestamp): Version<V> {
     let version = this.newest;

@@ -9,8 +9,6 @@ import { type Version, VersionChain } from "./version-chain.ts";
 export interface VersionStore<V> {
   /** The number of chains, including those of absent keys. */
   readonly size: number;
-  /** @deprecated Rows have no chains, so nothing reads it. */
-  readonly names?: number;
   /**
    * The newest version of `key`, or undefined without a chain. Most reads need no other field of the chain.
    */
@@ -54,11 +52,6 @@ export class MemoryVersionStore<V> implements VersionStore<V> {
 
   get size(): number {
     return this.#size;
-  }
-
-  /** @deprecated Always 0, because rows have no chains. */
-  get names(): number {
-    return 0;
   }
 
   find(key: string): Version<V> | undefined {

@@ -40,9 +40,3 @@ export interface ChangedRowIds {
   /** All rows with this id or a higher one were added. */
   readonly addedFrom: number;
 }
-
-/** The changes from the previous version of a table. */
-export interface TableChanges extends ChangedRowIds {
-  /** The keys of the deleted rows, as plain values. */
-  readonly deletedKeys: readonly unknown[];
-}

@@ -10,7 +10,6 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { concatWidening } from "../arrow/concat.ts";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
-import { haveSameIndexTypes } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { retypeBatch } from "../arrow/retype.ts";
@@ -41,7 +40,7 @@ import type { Replaced } from "../table/conform.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
 import type { Bound, IndexQuery, IndexRange } from "../table/index-range.ts";
 import { type KeyColumns, keyNameAt } from "../table/key-column.ts";
-import type { RowTable, TableChanges, TableChunk } from "../table/row-table.ts";
+import type { RowTable, TableChunk } from "../table/row-table.ts";
 import type { SortValue } from "../table/sort-value.ts";
 import { finish, type Steps } from "../table/steps.ts";
 import type { TablePlan } from "../table/table-change.ts";
@@ -73,9 +72,6 @@ export class Rows implements RowTable {
   readonly #revision: Revision;
   /** Shared by the tables that derive from each other by adding rows. */
   #lineage: number;
-  readonly #id = ++lastId;
-  /** For `lastChanges`. It names the earlier version without keeping it in memory. */
-  #origin: { readonly id: number; readonly changed: number[]; readonly addedFrom: number } | undefined;
   /** Set if the table is nothing but this batch. */
   #batch: RecordBatch | undefined = undefined;
   /** Whether two rows are known to have the same key. Only an append to an undeclared table allows that. */
@@ -384,7 +380,6 @@ export class Rows implements RowTable {
       next.#byteLength = this.#byteLength;
     } else {
       continueHistory(this, next, next.places, { changed: [] });
-      next.#origin = { id: this.#id, changed: [], addedFrom: this.places };
     }
     return next;
   }
@@ -827,34 +822,6 @@ export class Rows implements RowTable {
     return { number, rows: this.rowsAt(rowIds), missing };
   }
 
-  /** @deprecated Read the key from `rowsAt`. */
-  keyAt(rowId: number): KeyValue | null | undefined {
-    return this.has(rowId) ? keysIn(this.rowsAt([rowId]), this.keyColumn, "")[0] : undefined;
-  }
-
-  /** @deprecated `upsert` and `append` make this check. */
-  checkSchema(schema: Schema, name: string): void {
-    assertRowsFit(this.schema, schema, name);
-  }
-
-  /** @deprecated Compare the dictionaries of `toBatch`. */
-  hasDictionariesOf(base: Rows): boolean {
-    if (!this.#revision.table.rows.hasDictionaries) return true;
-    if (this.#revision.ordered !== base.#revision.ordered) return false;
-    return haveSameIndexTypes(this.toBatch().schema, base.toBatch().schema);
-  }
-
-  /** @deprecated Use a watch. Undefined unless `upsert` or `append` has made this version. */
-  get lastChanges(): TableChanges | undefined {
-    const origin = this.#origin;
-    return origin && { changed: origin.changed, addedFrom: origin.addedFrom, deletedKeys: [] };
-  }
-
-  /** @deprecated Use a watch. `lastChanges`, if they were made to `base`. */
-  changesSince(base: Rows): TableChanges | undefined {
-    return this.#origin?.id === base.#id ? this.lastChanges : undefined;
-  }
-
   /**
    * The rows by id. The caller must read them at once, and must not change them.
    *
@@ -936,8 +903,6 @@ export class Rows implements RowTable {
     const next = new Rows(revision, this.keyColumn, changed.length === 0 ? this.#lineage : undefined);
     next.#byteLength = bytes;
     continueHistory(this, next, next.places, { changed });
-    if (!isLogged && rows.every(({ cells }) => cells !== undefined))
-      next.#origin = { id: this.#id, changed, addedFrom: this.places };
     return next;
   }
 

@@ -8,8 +8,6 @@ export { batchOf, batchOfRows, inferRows, type PlainRow } from "./build-batch.ts
 export {
   buildColumn,
   CellError,
-  /** @deprecated Use `CellError`. */
-  CellError as RowError,
 } from "./build-column.ts";
 export type { CellFormat, DateOrder } from "./cell-format.ts";
 export { checkingText, withCheckedText } from "./checked-text.ts";

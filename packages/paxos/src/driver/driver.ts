@@ -48,8 +48,6 @@ export interface DriverOptions {
    * tick. With a delay, a busy follower also sends its vote before it applies entries. Default 0 (disabled).
    */
   readonly followerDelayMilliseconds?: number;
-  /** @deprecated Use `followerDelayMilliseconds`. */
-  readonly reserveDelayMilliseconds?: number;
   /**
    * Called once when the replica has stopped permanently, including when it was removed. The application must
    * alert an operator.
@@ -132,7 +130,7 @@ export class Driver {
     this.ticks = new Ticks(options.clock, this.tickMilliseconds, () => this.feed(), pace);
     const limits = limitsOf(options.replica);
     this.gathering = new ProposalBatcher(limits);
-    const delayMs = options.followerDelayMilliseconds ?? options.reserveDelayMilliseconds ?? 0;
+    const delayMs = options.followerDelayMilliseconds ?? 0;
     this.followers = new DeferredFollowers({
       self: options.replica.self,
       transport: options.transport,

@@ -8,8 +8,6 @@ export { MemoryDisk } from "./memory-storage.ts";
 export {
   ballotOf,
   checkpointDataAt,
-  /** @deprecated Use `checkpointDataAt`. */
-  checkpointDataAt as imageAt,
   chunksOf,
   commandAt,
   membershipAt,

@@ -141,11 +141,6 @@ export class MemoryDisk {
     return this.checkpoints.get(slot);
   }
 
-  /** @deprecated Use `checkpointData`. */
-  image(slot: Slot): Uint8Array | undefined {
-    return this.checkpointData(slot);
-  }
-
   /** The durable state that a newly opened storage would recover. */
   recover(): Recovered {
     return recover(this.records, (checkpoint) => {

@@ -44,8 +44,6 @@ export function checkpointDataAt(
 ): {
   readonly checkpoint: Checkpoint;
   readonly checkpointData: Uint8Array;
-  /** @deprecated Use `checkpointData`. */
-  readonly image: Uint8Array;
 } {
   const checkpointData = Uint8Array.from({ length: size }, (_, i) => (i * 31 + at) & 0xff);
   const checkpoint = {
@@ -56,15 +54,13 @@ export function checkpointDataAt(
     checksum: crc32c(checkpointData),
     prefaceSize: Math.min(8, size),
   };
-  return { checkpoint, checkpointData, image: checkpointData };
+  return { checkpoint, checkpointData };
 }
 
 export interface StreamStep {
   readonly records: readonly DurableRecord[];
   /** Must be saved before the records are written. */
   readonly checkpointData?: { readonly slot: Slot; readonly bytes: Uint8Array };
-  /** @deprecated Use `checkpointData`. */
-  readonly image?: { readonly slot: Slot; readonly bytes: Uint8Array };
 }
 
 /**
@@ -156,7 +152,6 @@ class StreamBuilder {
     return {
       records: [{ kind: "checkpoint", checkpoint, trimmed: this.trimmed as Slot }],
       checkpointData: { slot, bytes: checkpointData },
-      image: { slot, bytes: checkpointData },
     };
   }
 

@@ -6,6 +6,5 @@
  * groups into synced batches.
  */
 export type { LevelDatabase } from "../database.ts";
-export type { Operation } from "../deprecated.ts";
 export type { BatchOperation } from "../write-batch.ts";
 export { type AcceptorLogOptions, LevelAcceptorLog } from "./acceptor-log.ts";

@@ -1,5 +1,4 @@
 // The history format: its types, and functions to read, write and convert it.
-export type { Outcome } from "../deprecated.ts";
 export { describeMicroOp, describeOperation } from "./describe.ts";
 export { HistoryError } from "./history-error.ts";
 export {

@@ -3,7 +3,6 @@
  * faults.
  */
 
-export { NodeClock } from "../deprecated.ts";
 export type { StepValues } from "./core/execute.ts";
 export { type Executed, type ExecuteStep, execute as executeOnStore, executeStep } from "./core/execute.ts";
 export {

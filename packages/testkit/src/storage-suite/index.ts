@@ -1,6 +1,5 @@
 /** A test suite for the storage of a store. Every implementation of `Storage` must pass it. */
 
-export { groups } from "../deprecated.ts";
 export { append, commit, put, remove } from "./commits.ts";
 export { FaultyStorage, type StorageFault } from "./faulty-storage.ts";
 export type { StorageMedium, StorageSuiteOptions, StorageSupports } from "./harness.ts";

@@ -21,13 +21,7 @@ import { Connections } from "./connections.ts";
 import { NodeClock } from "./node-clock.ts";
 import { outcomeOf, parseOutcomeId, type TransactionOutcome } from "./outcome.ts";
 import { probesOf } from "./protocol.ts";
-import {
-  type ClientTimeouts,
-  fromPatience,
-  RemoteCluster,
-  type RemoteTimeouts,
-  resolveTimeouts,
-} from "./remote-cluster.ts";
+import { type ClientTimeouts, RemoteCluster, resolveTimeouts } from "./remote-cluster.ts";
 import type { LeaderHints } from "./session-codec.ts";
 
 /** The options of clients in Node and in browsers. */
@@ -49,8 +43,6 @@ export interface ClientOptions {
   /** The timeout for connecting to one node, in milliseconds. Default 2,000. */
   readonly connectMs?: number;
   readonly timeouts?: Partial<ClientTimeouts>;
-  /** @deprecated Use `timeouts`. */
-  readonly patience?: Partial<RemoteTimeouts>;
   /** Default: the system runtime. */
   readonly runtime?: Runtime;
 }
@@ -63,7 +55,7 @@ const TIMEOUTS = ["responseMs", "commitMs", "totalMs", "isFinal", "onSlow"];
  * @throws KhonsuError `KHONSU_INVALID_OPTION`
  */
 export function checkClientOptions(options: ClientOptions, more: readonly string[]): void {
-  refuseUnknownOptions("connectCluster", options, [...CLIENT_OPTIONS, ...more], ["patience"]);
+  refuseUnknownOptions("connectCluster", options, [...CLIENT_OPTIONS, ...more]);
   refuseUnknownOptions("timeouts", options.timeouts ?? {}, TIMEOUTS);
 }
 
@@ -108,7 +100,7 @@ export class ClusterClient {
       runtime,
       connectMs: options.connectMs ?? 2000,
     });
-    const timeouts = resolveTimeouts(options.timeouts ?? fromPatience(options.patience));
+    const timeouts = resolveTimeouts(options.timeouts);
     const { signal, waitForReady = false } = options;
     const giveUp = (): void =>
       connections.close(new TransportError("KHONSU_TRANSPORT_CLOSED", "The client could not connect"));

@@ -43,7 +43,7 @@ test("the example is a valid configuration, and states the correct defaults", as
 
 test("JSON and YAML are equivalent, and the JSON Schema matches the code", async () => {
   const json = await loadConfig({ file: file("a.json", JSON.stringify(SMALL)) });
-  const yaml = "node: 1\ncluster: small\ndata: data\nfound: [{ node: 1, address: '127.0.0.1:50052' }]\n";
+  const yaml = "node: 1\ncluster: small\ndata: data\nbootstrap: [{ node: 1, address: '127.0.0.1:50052' }]\n";
   expect(await loadConfig({ file: file("a.yaml", yaml) })).toEqual(json);
   expect(json.data).toBe(join(directory, "data"));
   expect(JSON.parse(readFileSync(SCHEMA_FILE, "utf8"))).toEqual(JSON.parse(jsonSchema()));

@@ -6,13 +6,13 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { YAMLError } from "yaml";
-import { type NodeConfigInput, withCurrentNames } from "../../deprecated.ts";
 import { readText } from "../../read-text.ts";
+import { renameSettings } from "../migrations/start-config.ts";
 import { problemsOfUsers } from "./app-settings.ts";
 import { NodeError } from "./errors.ts";
 import { fromFlags, settingsIn } from "./overrides.ts";
 import { inPlainWords } from "./plain-words.ts";
-import { configSchema, type NodeConfig } from "./schema.ts";
+import { configSchema, type NodeConfig, type NodeConfigInput } from "./schema.ts";
 import { lineOfComment, parseSettings, settingsOf } from "./settings-text.ts";
 
 export interface ConfigSources {
@@ -33,7 +33,7 @@ export interface ConfigSources {
  */
 export async function loadConfig({ file, environment = {}, flags = [] }: ConfigSources): Promise<NodeConfig> {
   const base = file === undefined ? process.cwd() : dirname(resolve(file));
-  const given = file === undefined ? {} : withCurrentNames(await read(file));
+  const given = file === undefined ? {} : await read(file);
   const overrides = [...settingsIn(environment), ...flags].map(withModuleFromHere);
   return checkConfig(fromFlags(given, overrides), base, file);
 }
@@ -52,7 +52,7 @@ function withModuleFromHere(setting: string): string {
  * @throws NodeError `KHONSU_CONFIG_INVALID`
  */
 export function resolveConfig(input: NodeConfigInput): NodeConfig {
-  return checkConfig(withCurrentNames(input), process.cwd(), undefined);
+  return checkConfig(input, process.cwd(), undefined);
 }
 
 async function read(file: string): Promise<unknown> {
@@ -65,6 +65,7 @@ async function read(file: string): Promise<unknown> {
   try {
     const document = parseSettings(text);
     comment = lineOfComment(text, document);
+    renameSettings(document);
     if (comment === undefined) return settingsOf(document);
   } catch (cause) {
     if (/call stack/.test(String(cause))) throw unreadable(`${file}: it is nested too deeply`);

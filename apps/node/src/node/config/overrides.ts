@@ -4,7 +4,6 @@
  */
 import { parse } from "yaml";
 import type { z } from "zod";
-import { currentName, currentValue, namesOf } from "../../deprecated.ts";
 import { NodeError } from "./errors.ts";
 import { nearest } from "./nearest.ts";
 import { configSchema } from "./schema.ts";
@@ -15,9 +14,9 @@ import { configSchema } from "./schema.ts";
  */
 export const SETTINGS: ReadonlyMap<string, "text" | "list" | "value"> = new Map(leaves(configSchema, ""));
 
-/** The setting of each environment variable, in increasing order of precedence. */
+/** The setting of each environment variable. */
 export const VARIABLES: ReadonlyMap<string, string> = new Map(
-  [...SETTINGS.keys()].flatMap((path) => namesOf(path).map((name) => [variableOf(name), path] as const)),
+  [...SETTINGS.keys()].map((path) => [variableOf(path), path]),
 );
 
 /** The settings of `environment`, as "path=value". Other variables are ignored. */
@@ -36,7 +35,7 @@ export function fromFlags(config: unknown, flags: readonly string[]): unknown {
   let result = config;
   for (const flag of flags) {
     const equals = flag.indexOf("=");
-    const path = currentName(equals < 0 ? flag : flag.slice(0, equals));
+    const path = equals < 0 ? flag : flag.slice(0, equals);
     if (equals < 0 || !SETTINGS.has(path)) {
       const meant = SETTINGS.has(path) ? undefined : nearest(path, SETTINGS.keys());
       const expected = `expected path=value with one of ${[...SETTINGS.keys()].join(", ")}`;
@@ -61,7 +60,7 @@ export function variableOf(path: string): string {
 function parsed(path: string, text: string): unknown {
   switch (SETTINGS.get(path)) {
     case "text":
-      return currentValue(path, text);
+      return text;
     case "list":
       return text.split(",").map((item) => item.trim());
     default:

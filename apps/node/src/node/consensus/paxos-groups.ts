@@ -16,7 +16,8 @@ import {
   replicaId,
 } from "@khonsu/paxos";
 import { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
-import { decodeEnvelope, type PeerNetwork } from "@khonsu/transport-connect";
+import { decodeEnvelope } from "@khonsu/transport-connect";
+import type { PeerNetwork } from "@khonsu/transport-connect/internal";
 import { EnvelopeEncoder } from "@khonsu/transport-connect/internal";
 import { claimLogs } from "./claim-logs.ts";
 import type { GroupReport, HostedGroups } from "./hosted-groups.ts";

@@ -77,14 +77,6 @@ export const STATUS_COUNTERS: readonly Series[] = [
     "Slices of keys that this node has compared with another replica.",
     ({ comparison }) => comparison?.slices ?? 0,
   ),
-  ofShards("applied", "Older name of khonsu_shard_applied_total.", ({ applied }) => applied),
-  ...(["granted", "expired", "denied"] as const).map((result) =>
-    ofShards(
-      `turns_${result}`,
-      `Older name of khonsu_shard_turns_total{result="${result}"}.`,
-      ({ turns }) => turns[result],
-    ),
-  ),
 ];
 
 /** A metric with one value, or none while it is unknown. */

@@ -57,8 +57,6 @@ export interface GrowthReport {
   readonly usage: NodeUsage;
   /** By shard, for those that this node leads and that are outside the limits. */
   readonly plannedActions: ReadonlyMap<number, PlannedAction>;
-  /** @deprecated Use `plannedActions`. */
-  readonly outlooks: ReadonlyMap<number, PlannedAction>;
 }
 
 /** A trigger that can be acted on. */
@@ -108,7 +106,6 @@ export class Growth {
       bytesMax: bytesMax ?? SHARD_BYTES_DEFAULT,
       usage: this.#meter.usage(),
       plannedActions,
-      outlooks: plannedActions,
     };
   }
 

@@ -32,8 +32,6 @@ export interface AdvisoryLockLimits {
   readonly overtakenMs: number;
   /** How many transactions may await or hold a lock. Default 512. */
   readonly requestsMax: number;
-  /** @deprecated Use `requestsMax`. */
-  readonly placesMax?: number;
 }
 
 export const DEFAULT_LOCK_LIMITS: AdvisoryLockLimits = Object.freeze({
@@ -81,8 +79,7 @@ export class AdvisoryLocks {
 
   constructor(runtime: Runtime, limits: Partial<AdvisoryLockLimits> = {}) {
     this.#runtime = runtime;
-    const requestsMax = limits.placesMax ?? DEFAULT_LOCK_LIMITS.requestsMax;
-    this.#limits = { ...DEFAULT_LOCK_LIMITS, requestsMax, ...limits };
+    this.#limits = { ...DEFAULT_LOCK_LIMITS, ...limits };
     this.#leases = new Deadlines(runtime, this.#limits.leaseMs);
     this.#waits = new Deadlines(runtime, this.#limits.waitMs);
   }

@@ -520,11 +520,6 @@ export class ShardValue {
     return this.chunkList.since(older.chunkList, older.hash);
   }
 
-  /** @deprecated Use `chunksAfter`. */
-  chunksBehind(older: ShardValue): readonly Uint8Array[] | undefined {
-    return this.chunksAfter(older);
-  }
-
   /** The size of `chunksAfter`. @internal */
   bytesAfter(older: ShardValue): number | undefined {
     return this.chunkList.bytesSince(older.chunkList, older.hash);
