@@ -101,9 +101,6 @@ importers:
       parquet-wasm:
         specifier: ^0.8.0
         version: 0.8.0
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       pino:
         specifier: ^10.4.0
         version: 10.4.0
@@ -132,8 +129,8 @@ importers:
         specifier: ^3.4.0
         version: 3.4.0
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
     devDependencies:
       '@arethetypeswrong/cli':
         specifier: ^0.18.6
@@ -267,9 +264,6 @@ importers:
       parquet-wasm:
         specifier: ^0.8.0
         version: 0.8.0
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       pino:
         specifier: ^10.4.0
         version: 10.4.0
@@ -289,8 +283,8 @@ importers:
         specifier: ^2.9.1
         version: 2.9.1
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
     devDependencies:
       '@khonsu/properties':
         specifier: workspace:*
@@ -308,8 +302,8 @@ importers:
         specifier: ^4.14.2
         version: 4.14.2
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   examples/append-log:
     dependencies:
@@ -360,8 +354,8 @@ importers:
         specifier: workspace:*
         version: link:../../tools/properties
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   examples/cross-shard-transfer:
     dependencies:
@@ -418,8 +412,8 @@ importers:
         specifier: ^19.3.0
         version: 19.3.0(@types/react@19.3.5)
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   examples/first-program:
     dependencies:
@@ -561,8 +555,8 @@ importers:
         specifier: ^19.3.1
         version: 19.3.1(react@19.3.1)
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
     devDependencies:
       '@khonsu/properties':
         specifier: workspace:*
@@ -574,8 +568,8 @@ importers:
         specifier: ^19.3.0
         version: 19.3.0(@types/react@19.3.5)
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   examples/two-stores:
     dependencies:
@@ -623,8 +617,8 @@ importers:
         specifier: ^21.2.0
         version: 21.2.0
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
 
   packages/cluster:
     dependencies:
@@ -700,9 +694,6 @@ importers:
       parquet-wasm:
         specifier: ^0.8.0
         version: 0.8.0
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       saxes:
         specifier: ^6.0.0
         version: 6.0.0
@@ -798,8 +789,8 @@ importers:
         specifier: ^8.4.6
         version: 8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1)
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
 
   packages/sql:
     dependencies:
@@ -866,8 +857,8 @@ importers:
         specifier: ^3.1.0
         version: 3.1.0
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   packages/testkit:
     dependencies:
@@ -886,9 +877,6 @@ importers:
       edn-data:
         specifier: ^1.3.1
         version: 1.3.1
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
     devDependencies:
       '@khonsu/app':
         specifier: workspace:*
@@ -980,8 +968,8 @@ importers:
         specifier: ^0.28.2
         version: 0.28.2
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
       selfsigned:
         specifier: ^5.5.0
         version: 5.5.0
@@ -1061,8 +1049,8 @@ importers:
         specifier: ^8.4.6
         version: 8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1)
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
     devDependencies:
       '@types/cli-progress':
         specifier: ^3.11.6
@@ -1106,8 +1094,8 @@ importers:
         specifier: ^5.0.1
         version: 5.0.1
       puppeteer-core:
-        specifier: ^26.3.0
-        version: 26.3.0(yauzl@3.4.0)
+        specifier: ^26.4.0
+        version: 26.4.0(yauzl@3.4.0)
 
   tools/reference:
     dependencies:
@@ -1119,8 +1107,8 @@ importers:
         version: 6.0.3
     devDependencies:
       zod:
-        specifier: ^4.7.3
-        version: 4.7.3
+        specifier: ^4.7.4
+        version: 4.7.4
 
 packages:
 
@@ -1986,8 +1974,8 @@ packages:
     resolution: {integrity: sha512-4EDEmvxWtgsCnnVeBvtFIFZtUhPPt1+bA9JrSwU4Sa//6oKtzCSlGGXYJr44OD9aGISymbieJ4mCKHUygUDU+g==}
     engines: {node: '>=18'}
 
-  '@puppeteer/browsers@3.3.3':
-    resolution: {integrity: sha512-Spnk3z9f0kdpv2MDtrYKLBgfiOHZS8VpoSPUMRtvNSByTR6cwZqNoQkHebwKTfFiKhzYrFJs4TvEnegFjGAf2g==}
+  '@puppeteer/browsers@3.3.4':
+    resolution: {integrity: sha512-fjCAem3HWRu5Cz80PlOzGuk8dRYFcefOz6s5eQluTyeVrJdodk/4LsLYARsnb8lZ0XXHBwnN9hMEqoNx7tIznQ==}
     engines: {node: '>=22.12.0'}
     hasBin: true
     peerDependencies:
@@ -2486,12 +2474,6 @@ packages:
     resolution: {integrity: sha512-kWWXztvZ5SBQV+eRgKFeh8q5sLuZY2+8WUIzlxWVTg+oGwY14qylx1KbKzHd8P6ZYkAg0xyIDU9JMHhyJMZ1jw==}
     engines: {node: '>=10'}
 
-  chromium-bidi@157.0.8090-0:
-    resolution: {integrity: sha512-KJw7IQgqXwxpJgJlEIPg5mr2ZoqA+jkTRtc5EABI7sUJ3bu3cpI7NuEBoj4Gn1AsF78CaT9So5WQWspK3/wYag==}
-    engines: {node: '>=20.19.0 <22.0.0 || >=22.12.0'}
-    peerDependencies:
-      devtools-protocol: '*'
-
   cjs-module-lexer@1.4.3:
     resolution: {integrity: sha512-9z8TZaGM1pfswYeXrUpzPrkx8UnWYdhJclsiYMm6x/w5+nN+8Tf/LnAgfLGQCm59qAOxU8WwHEq2vNwF6i4j+Q==}
 
@@ -2975,9 +2957,6 @@ packages:
     resolution: {integrity: sha512-vpLQEs+VLCr1nU0BXS07maYoFwlDAH0gngQuuttxIwutDFEMHq2blX+8vpgxDdK3J1PwjCJiep77OitTZ4Ll1A==}
     engines: {node: 18 || 20 || >=22}
 
-  mitt@3.0.1:
-    resolution: {integrity: sha512-vKivATfr97l2/QBCYAkXYDbrIWPM2IIKEl7YPhjCvKlG3kE2gm+uBo6nEXK3M5/Ffh/FLpKExzOQ3JJoJGFKBw==}
-
   modern-tar@0.8.7:
     resolution: {integrity: sha512-q17gyzLiCw2wf/Rcl5c3EA5ynB2hOHb5+qMpbaILOQBaTiBx9bumfXC5sMk0wQrVoLtlBhW77dJTnLArlczsGg==}
     engines: {node: '>=18.0.0'}
@@ -3138,8 +3117,8 @@ packages:
     resolution: {integrity: sha512-uxFIHU0YlHYhDQtV4R9J6a52SLx28BCjT+4ieh7IGbgwVJWO+km431c4yRlREUAsAmt/uMjQUyQHNEPf0M39CA==}
     engines: {node: '>=6'}
 
-  puppeteer-core@26.3.0:
-    resolution: {integrity: sha512-FUwJEAhsIpKZQ6OMI6TkoxLUqbBaxIb7wHgiZ4hmL5efv6IQY56NiIf7m3YWRvdoVn0KeTWXEGJQEnEreSo/ig==}
+  puppeteer-core@26.4.0:
+    resolution: {integrity: sha512-hTeKVKhczstYENFhUtRpYWr+d7t2mETSWBpnp+m3qLcw/gB57lKOoVsMhOBlWzN7xpeOK/ME/GvApi9OyYR2Ng==}
     engines: {node: '>=22.12.0'}
 
   pure-rand@8.4.2:
@@ -3529,8 +3508,8 @@ packages:
     resolution: {integrity: sha512-jIH9yLR9wqr0wOS0TpBvo/g/2UgZH5qePVbjgRliiF0BYvOZyaBknKsF+x9Iht0O6sqgnB93rCICdOZFecJuDw==}
     engines: {node: '>=12'}
 
-  zod@4.7.3:
-    resolution: {integrity: sha512-N4x3/CJyZ+SUb0j05mCS8dRe/mL6/w+GfKgDUOInZ1SodEziD5XvzyuvjafW3T1zQsOFm0BFiXnY+DzH99U79g==}
+  zod@4.7.4:
+    resolution: {integrity: sha512-Zg2ELt04O4gl2YtJPEsC5je428+/edPpaegUxHdqZ39kj+NrVK3wQVhm10bcAXkr5fRwSLjLrExl6IiUnJnJyA==}
 
   zrender@6.1.0:
     resolution: {integrity: sha512-oEGMDB6pOP2S6OwRR4PdVv610zrjnA3Bh+JnSG12fYJlBKjtNAoEb5fSUoCOOINlH96I2fU38/A2UpRKs67xYQ==}
@@ -4312,7 +4291,7 @@ snapshots:
     dependencies:
       tinyexec: 1.6.0
 
-  '@puppeteer/browsers@3.3.3(yauzl@3.4.0)':
+  '@puppeteer/browsers@3.3.4(yauzl@3.4.0)':
     dependencies:
       modern-tar: 0.8.7
       yargs: 18.2.1
@@ -4676,12 +4655,6 @@ snapshots:
   chalk@5.6.2: {}
 
   char-regex@1.0.2: {}
-
-  chromium-bidi@157.0.8090-0(devtools-protocol@0.0.1756183):
-    dependencies:
-      devtools-protocol: 0.0.1756183
-      mitt: 3.0.1
-      zod: 4.7.3
 
   cjs-module-lexer@1.4.3: {}
 
@@ -5154,8 +5127,6 @@ snapshots:
     dependencies:
       brace-expansion: 5.1.6
 
-  mitt@3.0.1: {}
-
   modern-tar@0.8.7: {}
 
   module-error@1.0.2: {}
@@ -5327,10 +5298,9 @@ snapshots:
 
   punycode.js@2.3.1: {}
 
-  puppeteer-core@26.3.0(yauzl@3.4.0):
+  puppeteer-core@26.4.0(yauzl@3.4.0):
     dependencies:
-      '@puppeteer/browsers': 3.3.3(yauzl@3.4.0)
-      chromium-bidi: 157.0.8090-0(devtools-protocol@0.0.1756183)
+      '@puppeteer/browsers': 3.3.4(yauzl@3.4.0)
       devtools-protocol: 0.0.1756183
       typed-query-selector: 2.12.5
       webdriver-bidi-protocol: 1.0.2
@@ -5696,7 +5666,7 @@ snapshots:
     dependencies:
       pend: 1.2.0
 
-  zod@4.7.3: {}
+  zod@4.7.4: {}
 
   zrender@6.1.0:
     dependencies:
