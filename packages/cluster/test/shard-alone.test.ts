@@ -1,4 +1,16 @@
-/** A shard is a function of its log, and needs no node. The README of this package refers to this example. */
+/**
+ * A shard is a function of its log, and needs no node. Code that drives one, as a replica does, has to:
+ *
+ * 1. propose only commands that pass `decodeCommand` and `assertAddressed`, with timestamps that the clock
+ *    admits;
+ * 2. apply every decided entry once, in order, and stop the replica if `apply` throws;
+ * 3. respond from applied state, behind a read index for `readNewest`, `validate` and inquiries at the home
+ *    shard;
+ * 4. certify the `covered` range of a scan;
+ * 5. raise the GC thresholds through entries, and call `purge` regularly.
+ *
+ * All replicas need the same `MERGE_VERSION`.
+ */
 import type { CommitTimestamp } from "@khonsu/core";
 import { expect, test } from "vitest";
 import { decodeCommand, encodeCommand, readNewest, ShardStateMachine, stateHash } from "../src/internal.ts";

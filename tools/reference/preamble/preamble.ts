@@ -57,4 +57,5 @@ export declare const transactionId: string;
 export declare const limit: number;
 
 export declare function takeFrom(queue: string): (tx: Transaction) => string;
+export declare function summarize(tx: ClusterTransaction): Promise<RecordBatch>;
 export declare function buildReport(tx: ClusterTransaction): Promise<RecordBatch>;

@@ -27,6 +27,16 @@ import type { PeerStatus } from "./status.ts";
 /** The most links to nodes that are not configured. It limits what a faulty caller can create. */
 const UNCONFIGURED_PEERS_MAX = 64;
 
+/**
+ * A certificate or the secret proves that a peer belongs to the cluster, not that it has a particular node
+ * number. The owner of a network has to:
+ *
+ * 1. register `routes` with the server, give both the same TLS identity, and call `setPeers`;
+ * 2. close the network before the server;
+ * 3. leave bytes unchanged once they are sent or received, and copy the received ones that it keeps, since
+ *    they are views of a larger batch;
+ * 4. give a node that has lost its disk a higher incarnation.
+ */
 export class PeerNetwork {
   /** For the server of the node: `startServer({ routes: network.routes })`. */
   readonly routes: (router: unknown, streams: StreamRoutes) => void;

@@ -9,12 +9,14 @@ import type { Example } from "./doc-comments.ts";
 
 export interface LocatedExample extends Example {
   readonly file: string;
+  /** Set for a whole program, which imports all that it uses. Any other example may use the preamble. */
+  readonly extension?: "ts" | "tsx";
 }
 
 const TOOL = join(import.meta.dirname, "../..");
 const PREAMBLE = join(TOOL, "preamble/preamble.ts");
 
-/** Returns the compiler's errors, at their positions in the doc comments. Empty if all examples compile. */
+/** Returns the compiler's errors, at their positions in the original files. Empty if all examples compile. */
 export function compile(root: string, examples: readonly LocatedExample[]): string {
   // Inside the workspace, so that the compiler finds its dependencies. Git ignores `dist`.
   mkdirSync(join(TOOL, "dist"), { recursive: true });
@@ -27,7 +29,7 @@ export function compile(root: string, examples: readonly LocatedExample[]): stri
       encoding: "utf8",
     });
     if (status === 0) return "";
-    const errors = `${stdout}${stderr}`.replaceAll(/^(\d+)\.ts\((\d+),\d+\)/gm, (_, index, line) => {
+    const errors = `${stdout}${stderr}`.replaceAll(/^(\d+)\.tsx?\((\d+),\d+\)/gm, (_, index, line) => {
       const example = examples[Number(index)]!;
       return `${example.file}:${example.line + Number(line) - 2}`;
     });
@@ -40,15 +42,18 @@ export function compile(root: string, examples: readonly LocatedExample[]): stri
 function writeProject(root: string, folder: string, examples: readonly LocatedExample[]): void {
   // Exactly one line precedes the code. The function lets an example shadow the imported names.
   const imports = `import { ${preambleNames().join(", ")} } from ${JSON.stringify(relative(folder, PREAMBLE))};`;
-  for (const [index, { code }] of examples.entries())
-    writeFileSync(join(folder, `${index}.ts`), `${imports} async function example() {\n${code}\n}\n`);
+  for (const [index, { code, extension }] of examples.entries()) {
+    const text =
+      extension === undefined ? `${imports} async function example() {\n${code}\n}\n` : `export {};\n${code}`;
+    writeFileSync(join(folder, `${index}.${extension ?? "ts"}`), text);
+  }
   const paths = Object.fromEntries(
     publishedPackages(root).flatMap(({ entryPoints }) => entryPoints.map(({ name, file }) => [name, [file]])),
   );
   const config = {
     extends: join(TOOL, "tsconfig.sources.json"),
-    compilerOptions: { paths, declaration: false, verbatimModuleSyntax: false },
-    include: ["*.ts"],
+    compilerOptions: { paths, declaration: false, verbatimModuleSyntax: false, jsx: "react-jsx" },
+    include: ["*.ts", "*.tsx"],
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
 }

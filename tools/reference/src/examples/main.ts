@@ -1,12 +1,14 @@
 /**
- * Checks the examples in doc comments: each of them compiles, and each public method of a store, a
- * transaction or a table has one. `preamble/preamble.ts` declares the names that examples may use.
+ * Checks that the programs of all READMEs and the examples in doc comments compile in strict mode, with only
+ * the public entry points. Each public method of a store, a transaction or a table must have an example.
+ * `preamble/preamble.ts` declares the names that an example in a doc comment may use.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { compile } from "./compile.ts";
 import { examplesIn, methodsOf } from "./doc-comments.ts";
+import { readmePrograms } from "./readmes.ts";
 
 /** The classes and interfaces whose methods need examples, by package. Base classes must be listed too. */
 const DOCUMENTED: Readonly<Record<string, readonly string[]>> = {
@@ -47,8 +49,12 @@ const examples = sources.flatMap(({ file, text }) => examplesIn(text).map((each)
 const missing = Object.entries(DOCUMENTED).flatMap(([folder, owners]) =>
   owners.flatMap((owner) => missingExamples(folder, owner)),
 );
-const problems = missing.join("") + compile(root, examples);
-if (problems === "") process.stdout.write(`All ${examples.length} examples in doc comments compile\n`);
+const programs = readmePrograms(root);
+const problems = missing.join("") + compile(root, [...examples, ...programs]);
+if (problems === "")
+  process.stdout.write(
+    `${examples.length} examples in doc comments and ${programs.length} in READMEs compile\n`,
+  );
 else {
   process.stderr.write(problems);
   process.exitCode = 1;
