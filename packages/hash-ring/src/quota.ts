@@ -22,7 +22,7 @@ export function quotas(
 ): ReadonlyMap<NodeId, number> {
   const perZone = replicasPerZoneMax(members, replicas);
   const zones = new Map<string, Member[]>();
-  for (const member of members) zones.set(member.zone, [...(zones.get(member.zone) ?? []), member]);
+  for (const member of members) zones.getOrInsert(member.zone, []).push(member);
 
   const zoneClaims = [...zones.values()].map((inZone) => ({
     weight: inZone.reduce((sum, { weight }) => sum + weight, 0),

@@ -56,8 +56,7 @@ export class QueryStore<R> {
 
   /** The subscription runs while there are listeners. */
   readonly listen = (listener: () => void): (() => void) => {
-    const stores = active.get(this.#query) ?? new Set();
-    active.set(this.#query, stores);
+    const stores = active.getOrInsertComputed(this.#query, () => new Set());
     if (this.#listeners.size === 0) {
       this.#stop = this.#start((state) => {
         this.#received = state;

@@ -92,7 +92,7 @@ function changesBetween(
 ): WatchEvent[] {
   const changes = new Map<CommitTimestamp, WatchEvent["changes"][number][]>();
   const add = (timestamp: CommitTimestamp, change: WatchEvent["changes"][number]) =>
-    changes.set(timestamp, [...(changes.get(timestamp) ?? []), change]);
+    changes.getOrInsert(timestamp, []).push(change);
   const from = before?.at ?? since ?? at;
   for (const [key, { version, batch }] of keys) {
     const old = before?.keys.get(key);

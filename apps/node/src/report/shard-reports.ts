@@ -38,9 +38,7 @@ export function shardReports(
   const responses = new Map<number, Replica[]>();
   for (const { node, shards } of digests) {
     for (const { shard, ...here } of shards) {
-      const replicas = responses.get(shard);
-      if (replicas === undefined) responses.set(shard, [{ node, here }]);
-      else replicas.push({ node, here });
+      responses.getOrInsert(shard, []).push({ node, here });
     }
   }
   const responding = new Map(digests.map(({ node, reaches }) => [node, new Set(reaches)]));

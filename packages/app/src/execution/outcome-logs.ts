@@ -24,12 +24,7 @@ export class OutcomeLogs {
   }
 
   of(route: string): OutcomeLog {
-    let log = this.#logs.get(route);
-    if (log === undefined) {
-      log = new OutcomeLog(route, this.environment);
-      this.#logs.set(route, log);
-    }
-    return log;
+    return this.#logs.getOrInsertComputed(route, () => new OutcomeLog(route, this.environment));
   }
 
   noteCall({ key, route }: OutcomeKey): void {

@@ -60,7 +60,7 @@ export function isJobTarget({ access, kind }: AppFunction): boolean {
 export function jobNamesOf({ defined }: RoutedApp): Map<AppFunction, string[]> {
   const names = new Map<AppFunction, string[]>();
   for (const [name, each] of Object.entries(defined))
-    if (isJobTarget(each)) names.set(each, [...(names.get(each) ?? []), name]);
+    if (isJobTarget(each)) names.getOrInsert(each, []).push(name);
   return names;
 }
 

@@ -182,7 +182,7 @@ export async function surveyBackup(source: AsyncIterable<Uint8Array>): Promise<B
       if (isContinuation || !(isTextWithPartitioning(text) || partitioned.has(key))) continue;
       const schema = declaredSchema(batchesOf(entry)[0]!.schema);
       const definition = text === undefined ? text : storedDefinition(schema, text);
-      partitioned.set(name, [...(partitioned.get(name) ?? []), { key, schema, definition }]);
+      partitioned.getOrInsert(name, []).push({ key, schema, definition });
     }
   }
 }

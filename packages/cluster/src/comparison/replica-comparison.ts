@@ -110,8 +110,7 @@ export class ReplicaComparison {
 
   async #compareShard(replica: ShardReplica): Promise<void> {
     const { log } = replica;
-    const state = this.#shards.get(replica) ?? { slices: 0, differing: new Set() };
-    this.#shards.set(replica, state);
+    const state = this.#shards.getOrInsertComputed(replica, () => ({ slices: 0, differing: new Set() }));
     const equalSoFar = new Set(this.#followersOf(replica));
     for (let low: string | undefined = ""; low !== undefined;) {
       const followers = this.#followersOf(replica);

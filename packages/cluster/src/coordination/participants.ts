@@ -128,8 +128,12 @@ export class Participants {
   /** @param search identifies a request that no replica has served */
   #mayRetry(shard: number, search: object): boolean {
     const now = this.#options.runtime.now();
-    const outage = this.#outages.get(shard) ?? { since: now, probe: undefined, resends: 0, countedFrom: now };
-    this.#outages.set(shard, outage);
+    const outage = this.#outages.getOrInsertComputed(shard, () => ({
+      since: now,
+      probe: undefined,
+      resends: 0,
+      countedFrom: now,
+    }));
     if (now - outage.since < DOWN_AFTER_MS) return true;
     outage.probe ??= search;
     return outage.probe === search;

@@ -38,13 +38,11 @@ export class ShardRecovery {
       const isWaiting = logs.some(({ isPreparing }) => isPreparing);
       const prepared = this.machine.preparedAs(id);
       if (prepared === undefined) return !isWaiting;
-      const dueAt = this.#firstDueAt.get(prepared) ?? now;
-      this.#firstDueAt.set(prepared, dueAt);
+      const dueAt = this.#firstDueAt.getOrInsert(prepared, now);
       if (now - dueAt < graceMs(prepared)) return false;
       if (!isWaiting) return !this.#postponed.delete(prepared);
       const preparations = logs.reduce((sum, log) => sum + log.preparations, 0);
-      const before = this.#preparationsBefore.get(prepared) ?? preparations;
-      this.#preparationsBefore.set(prepared, before);
+      const before = this.#preparationsBefore.getOrInsert(prepared, preparations);
       this.#postponed.add(prepared);
       return preparations - before > AWAITED_PREPARATIONS_MAX;
     });

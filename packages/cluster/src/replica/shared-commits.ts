@@ -29,11 +29,10 @@ export class SharedCommits {
 
   note(timestamp: CommitTimestamp, others: readonly number[]): void {
     for (const shard of others) {
-      let shared = this.#byShard.get(shard);
-      if (shared === undefined) {
-        shared = { commits: [], knownFrom: this.#knownFrom };
-        this.#byShard.set(shard, shared);
-      }
+      const shared = this.#byShard.getOrInsertComputed(shard, () => ({
+        commits: [],
+        knownFrom: this.#knownFrom,
+      }));
       shared.commits.push(timestamp);
       if (shared.commits.length === 2 * COMMITS_MAX) {
         for (const each of shared.commits.splice(0, COMMITS_MAX)) {

@@ -120,8 +120,7 @@ class CsvLayout implements Layout {
   share({ csv }: Pool): void {
     const { delimiter, quoting } = this.#dialect.form;
     const kind = quoting === "json" ? "sheet" : delimiter;
-    const pooled = csv.get(kind) ?? new Map<string, ColumnTypes>();
-    csv.set(kind, pooled);
+    const pooled = csv.getOrInsertComputed(kind, () => new Map<string, ColumnTypes>());
     for (const [name, column] of this.#pooled) {
       if (pooled.has(name)) pooled.get(name)!.merge(column);
       else pooled.set(name, column);

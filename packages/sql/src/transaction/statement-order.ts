@@ -35,8 +35,7 @@ export function inOrder<C extends Call, R>(
 ): Promise<R> {
   const transaction = call.transaction ?? call.tx;
   if (transaction === undefined || call.isOrdered) return statement(call);
-  const unfinished = transactions.get(transaction) ?? {};
-  transactions.set(transaction, unfinished);
+  const unfinished = transactions.getOrInsertComputed(transaction, () => ({}));
   const earlier = isQuery ? unfinished.changes : unfinished.all;
   const { promise: own, resolve } = Promise.withResolvers<void>();
   const all = unfinished.all?.then(() => own) ?? own;

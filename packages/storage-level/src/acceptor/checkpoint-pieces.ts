@@ -127,11 +127,6 @@ export class CheckpointPieces {
   }
 
   #pieces(slot: number): Piece[] {
-    let pieces = this.#checkpointData.get(slot);
-    if (pieces === undefined) {
-      pieces = [];
-      this.#checkpointData.set(slot, pieces);
-    }
-    return pieces;
+    return this.#checkpointData.getOrInsert(slot, []);
   }
 }

@@ -78,9 +78,7 @@ export class FoundRecords {
 
   #groupOf(key: Uint8Array): FoundGroup {
     const name = groupIn(key);
-    const found = this.#groups.get(name) ?? { writes: [], pieces: [] };
-    this.#groups.set(name, found);
-    return found;
+    return this.#groups.getOrInsertComputed(name, () => ({ writes: [], pieces: [] }));
   }
 }
 

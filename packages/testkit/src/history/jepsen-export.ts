@@ -116,9 +116,7 @@ function atOneInstant(moments: readonly Moment[]): Moment[] {
   if (moments.length === 1) return [...moments];
   const queues = new Map<number, Moment[]>();
   for (const moment of moments) {
-    const queue = queues.get(moment.operation.process) ?? [];
-    queues.set(moment.operation.process, queue);
-    queue.push(moment);
+    queues.getOrInsert(moment.operation.process, []).push(moment);
   }
   const ordered: Moment[] = [];
   let left = [...queues.values()];

@@ -172,17 +172,14 @@ export class Network<M> {
   }
 
   #link(from: NodeName, to: NodeName): LinkState<M> {
-    let row = this.#links.get(from);
-    if (row === undefined) {
-      row = new Map();
-      this.#links.set(from, row);
-    }
-    let link = row.get(to);
-    if (link === undefined) {
-      link = { prng: this.#prng.split(`${from}>${to}`), blocks: 0, clogs: 0, lastArrivalUs: 0, held: [] };
-      row.set(to, link);
-    }
-    return link;
+    const row = this.#links.getOrInsertComputed(from, () => new Map());
+    return row.getOrInsertComputed(to, () => ({
+      prng: this.#prng.split(`${from}>${to}`),
+      blocks: 0,
+      clogs: 0,
+      lastArrivalUs: 0,
+      held: [],
+    }));
   }
 }
 

@@ -87,11 +87,9 @@ export class Mailbox {
 
   /** @param bytes how much memory the message keeps alive until it is received */
   post(receiver: number, message: Message, bytes: number): void {
-    let channel = this.#outgoing.get(receiver);
-    if (channel === undefined) {
-      channel = this.#channel(this.#member, receiver).unref();
-      this.#outgoing.set(receiver, channel);
-    }
+    const channel = this.#outgoing.getOrInsertComputed(receiver, () =>
+      this.#channel(this.#member, receiver).unref(),
+    );
     const envelope: Envelope = { message, kibibytes: Math.ceil(bytes / 1024) };
     channel.postMessage(envelope);
     // Only a receipt subtracts the bytes, so a sender that is terminated before its post must not add them.
@@ -158,8 +156,7 @@ export class Mailbox {
     }
     for (const buffer of message.buffers) weigh(buffer);
     if (message.kind === "attachments") {
-      const bySender = this.#attachments.get(message.position) ?? new Map();
-      this.#attachments.set(message.position, bySender.set(sender, message.buffers));
+      this.#attachments.getOrInsertComputed(message.position, () => new Map()).set(sender, message.buffers);
     } else if (message.position > (this.#checkpoint?.position ?? -1)) {
       this.#checkpoint = message;
     }

@@ -186,12 +186,7 @@ export class PeerNetwork {
   }
 
   #peer(node: number): Peer {
-    let peer = this.#peers.get(node);
-    if (peer === undefined) {
-      peer = new Peer(node, this.#context);
-      this.#peers.set(node, peer);
-    }
-    return peer;
+    return this.#peers.getOrInsertComputed(node, () => new Peer(node, this.#context));
   }
 
   #linkOf(id: string): Link | undefined {

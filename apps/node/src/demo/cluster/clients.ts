@@ -69,8 +69,7 @@ export class Clients implements AsyncDisposable {
   }
 
   readonly mover: Mover = async (plan, worker) => {
-    const session = this.#sessions.get(worker) ?? this.session(worker);
-    this.#sessions.set(worker, session);
+    const session = this.#sessions.getOrInsertComputed(worker, () => this.session(worker));
     let attempted: Move | undefined;
     let attempts = 0;
     try {

@@ -193,8 +193,7 @@ function isSettled(statuses: readonly NodeStatus[]): boolean {
       ready &&
       shards.every(({ shard, here }) => {
         if (here === null || here.lag > 0 || here.inDoubt > 0) return false;
-        const other = applied.get(shard) ?? here.applied;
-        applied.set(shard, other);
+        const other = applied.getOrInsert(shard, here.applied);
         return other === here.applied;
       }),
   );

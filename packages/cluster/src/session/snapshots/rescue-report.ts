@@ -108,11 +108,12 @@ export class RescueReport {
   }
 
   #notePartial(timestamp: CommitTimestamp, presentIn: number, missingIn: number): void {
-    let commit = this.#partial.get(timestamp);
-    if (commit === undefined) {
-      commit = { timestamp, presentIn: new Set(), missingIn: new Set(), keys: new Set() };
-      this.#partial.set(timestamp, commit);
-    }
+    const commit = this.#partial.getOrInsertComputed(timestamp, () => ({
+      timestamp,
+      presentIn: new Set(),
+      missingIn: new Set(),
+      keys: new Set(),
+    }));
     commit.presentIn.add(presentIn);
     commit.missingIn.add(missingIn);
   }

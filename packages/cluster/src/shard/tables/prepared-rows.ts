@@ -31,10 +31,7 @@ export function hasRoomForAll(table: ShardValue, transactions: readonly (readonl
 }
 
 function rowsPutBy(changes: readonly RowsChange[], table: ShardValue): readonly RecordBatch[] {
-  let rows = decoded.get(changes);
-  if (rows === undefined) {
-    rows = changes.flatMap(({ put }) => (put === undefined ? [] : [wholeRows(put, table)]));
-    decoded.set(changes, rows);
-  }
-  return rows;
+  return decoded.getOrInsertComputed(changes, () =>
+    changes.flatMap(({ put }) => (put === undefined ? [] : [wholeRows(put, table)])),
+  );
 }

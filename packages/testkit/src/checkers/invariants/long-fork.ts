@@ -52,8 +52,7 @@ function pairsRead(history: History): Map<string, { keys: readonly [Key, Key]; s
       for (const [at, [a, first]] of sorted.entries()) {
         for (const [b, second] of sorted.slice(at + 1)) {
           const name = JSON.stringify([a, b]);
-          const pair = pairs.get(name) ?? { keys: [a, b] as const, sights: [] };
-          pairs.set(name, pair);
+          const pair = pairs.getOrInsertComputed(name, () => ({ keys: [a, b] as const, sights: [] }));
           pair.sights.push({ index, first, second });
         }
       }

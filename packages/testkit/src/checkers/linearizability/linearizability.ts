@@ -205,11 +205,8 @@ function callsOf(
   key: Key,
   element: Value | undefined,
 ): Call[] {
-  const parts = objects.get(key) ?? new Map<Value | undefined, Call[]>();
-  objects.set(key, parts);
-  const calls = parts.get(element) ?? [];
-  parts.set(element, calls);
-  return calls;
+  const parts = objects.getOrInsertComputed(key, () => new Map<Value | undefined, Call[]>());
+  return parts.getOrInsert(element, []);
 }
 
 /** False for a read whose result is unknown. */

@@ -67,11 +67,8 @@ function pairsOf(transactions: readonly SessionTransaction[]): Pairs {
 }
 
 function listOf(pairs: Pairs, key: Key, other: Key): Together[] {
-  const others = pairs.get(key) ?? new Map<Key, Together[]>();
-  pairs.set(key, others);
-  const writers = others.get(other) ?? [];
-  others.set(other, writers);
-  return writers;
+  const others = pairs.getOrInsertComputed(key, () => new Map<Key, Together[]>());
+  return others.getOrInsert(other, []);
 }
 
 /**

@@ -72,8 +72,7 @@ function checkOthersReads(history: History, kind: Event["kind"], verb: string): 
 }
 
 function advance(own: Map<Key, Progress>, { key, rank }: Event, position: number, index: number): void {
-  const known = own.get(key) ?? { positions: [], ranks: [], indices: [] };
-  own.set(key, known);
+  const known = own.getOrInsertComputed(key, () => ({ positions: [], ranks: [], indices: [] }));
   if (known.ranks.length > 0 && known.ranks.at(-1)! >= rank) return;
   known.positions.push(position);
   known.ranks.push(rank);
@@ -81,8 +80,7 @@ function advance(own: Map<Key, Progress>, { key, rank }: Event, position: number
 }
 
 function rememberWrite(writes: Map<Key, Map<number, Write>>, { key, rank }: Event, write: Write): void {
-  const byRank = writes.get(key) ?? new Map<number, Write>();
-  writes.set(key, byRank.set(rank, write));
+  writes.getOrInsertComputed(key, () => new Map<number, Write>()).set(rank, write);
 }
 
 /**

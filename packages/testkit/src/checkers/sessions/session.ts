@@ -27,9 +27,7 @@ export function sessionsOf(history: History, versions: SessionVersions): Map<num
   const sessions = new Map<number, SessionTransaction[]>();
   for (const index of order) {
     const { process, ops } = history[index]!;
-    const transactions = sessions.get(process) ?? [];
-    sessions.set(process, transactions);
-    transactions.push({ index, events: eventsOf(ops, versions) });
+    sessions.getOrInsert(process, []).push({ index, events: eventsOf(ops, versions) });
   }
   return sessions;
 }

@@ -94,9 +94,8 @@ function replace(
 ): void {
   const before = seen.get(key);
   seen.set(key, value);
-  const next = replaced.get(key) ?? new Map<Value, Value[]>();
-  replaced.set(key, next);
-  if (before !== undefined) next.set(before, [...(next.get(before) ?? []), value]);
+  const next = replaced.getOrInsertComputed(key, () => new Map<Value, Value[]>());
+  if (before !== undefined) next.getOrInsert(before, []).push(value);
 }
 
 /** Follows single successors from the initial version (VR-2). */

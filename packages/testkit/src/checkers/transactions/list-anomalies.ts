@@ -115,8 +115,7 @@ function updatersByVersion(order: ListOrder, reads: readonly number[]): Map<numb
   for (const read of reads) {
     if (!isOfThisOrder.has(read)) continue;
     const length = order.lengthOf(read);
-    const group = updaters.get(length) ?? new Set();
-    updaters.set(length, group.add(order.list.readBy[read]!));
+    updaters.getOrInsertComputed(length, () => new Set()).add(order.list.readBy[read]!);
   }
   return updaters;
 }

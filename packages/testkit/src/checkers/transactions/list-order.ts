@@ -89,9 +89,7 @@ export function listOrders(list: ListHistory, findings: Findings): ListOrder[] {
   for (const read of all) {
     const first = list.lists[read]![0];
     if (first === undefined) continue;
-    const life = lives.get(first) ?? [];
-    lives.set(first, life);
-    life.push(read);
+    lives.getOrInsert(first, []).push(read);
   }
   return [...lives.values()].map((reads) => new ListOrder(list, reads, false, findings));
 }

@@ -40,8 +40,7 @@ function findLostUpdates(register: RegisterHistory, seen: Int32Array, findings: 
   for (const [read] of register.readThenWrite) {
     const write = seen[read]!;
     if (write === UNKNOWN) continue;
-    const group = updaters.get(write) ?? new Map<number, number>();
-    updaters.set(write, group.set(register.readBy[read]!, read));
+    updaters.getOrInsertComputed(write, () => new Map<number, number>()).set(register.readBy[read]!, read);
   }
   for (const group of updaters.values()) {
     if (group.size < 2) continue;

@@ -128,8 +128,7 @@ export function addRegisterEdges(graph: GraphBuilder, order: RegisterOrder, comm
   for (const [read, write] of seen.entries()) {
     if (write === UNKNOWN) continue;
     const reader = register.readBy[read]!;
-    const group = readers.get(write) ?? { item: [], predicate: [] };
-    readers.set(write, group);
+    const group = readers.getOrInsertComputed(write, () => ({ item: [], predicate: [] }));
     (register.isPredicate[read] ? group.predicate : group.item).push(reader);
     const writer = register.writtenBy[write];
     if (writer !== undefined && committed[writer] === 1)

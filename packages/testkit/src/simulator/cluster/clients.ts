@@ -195,8 +195,7 @@ export class Clients {
    */
   #shardsFor(process: number, { router }: ClusterNode): ShardAccess {
     if (!this.#setup.isDuringMigrations || process % 2 === 0) return router;
-    const placement = this.#maps.get(process) ?? new LiveKeyMap(router.placement.keys!);
-    this.#maps.set(process, placement);
+    const placement = this.#maps.getOrInsertComputed(process, () => new LiveKeyMap(router.placement.keys!));
     return { placement, ask: router.ask.bind(router) };
   }
 

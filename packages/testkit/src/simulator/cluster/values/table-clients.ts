@@ -165,8 +165,7 @@ export class TableClients {
     const { appended, upserted } = rowsOf(operation);
     for (const table of tables) {
       const writes = this.#writes[table]!;
-      for (const { id } of [...appended, ...upserted])
-        writes.set(id, [...(writes.get(id) ?? []), { stamp, outcome }]);
+      for (const { id } of [...appended, ...upserted]) writes.getOrInsert(id, []).push({ stamp, outcome });
     }
   }
 

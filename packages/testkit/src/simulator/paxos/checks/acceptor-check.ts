@@ -20,12 +20,7 @@ export class AcceptorCheck {
   }
 
   view(replica: number): AcceptorView {
-    let view = this.#views.get(replica);
-    if (view === undefined) {
-      view = newAcceptorView();
-      this.#views.set(replica, view);
-    }
-    return view;
+    return this.#views.getOrInsertComputed(replica, () => newAcceptorView());
   }
 
   /**

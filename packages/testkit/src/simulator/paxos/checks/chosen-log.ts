@@ -78,11 +78,7 @@ export class ChosenLog {
       () =>
         `slot ${slot} is chosen with ${chosen?.identity}, and ${identity} was accepted under a later ballot`,
     );
-    let votes = this.#votes.get(slot);
-    if (votes === undefined) {
-      votes = [];
-      this.#votes.set(slot, votes);
-    }
+    const votes = this.#votes.getOrInsert(slot, []);
     let same = votes.find((vote) => compare(vote.ballot, ballot) === 0);
     if (same === undefined) {
       const configuration = entry.kind === "membership" ? entry.configuration : undefined;
