@@ -4,6 +4,6 @@
  * release.
  */
 
-export { systemRuntime } from "./runtime.ts";
+export { backoff, systemRuntime } from "./runtime.ts";
 export { refuseUnknownOptions } from "./unknown-options.ts";
 export { isDate, isFloat32Array, isRecordBatch, isTable, isUint8Array } from "./value-kinds.ts";

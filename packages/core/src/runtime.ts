@@ -30,6 +30,26 @@ export const systemRuntime: Runtime = {
   },
 };
 
+/**
+ * How long to wait before another attempt, in milliseconds. The limit doubles with each failure, and the
+ * pause is a random part of it, so that callers that have failed together do not return together.
+ *
+ * @param failures how many attempts have failed so far, starting at 0
+ * @param firstMs the limit after the first failure
+ * @param maxMs the highest limit
+ * @param shortest the shortest pause, as a fraction of the limit
+ * @internal
+ */
+export function backoff(
+  runtime: Runtime,
+  failures: number,
+  firstMs: number,
+  maxMs: number,
+  shortest = 0.1,
+): number {
+  return Math.min(maxMs, firstMs * 2 ** failures) * (shortest + (1 - shortest) * runtime.random());
+}
+
 /** Resolves after the time, or as soon as the signal is aborted. @internal */
 export function pauseUnlessAborted(
   runtime: Runtime,

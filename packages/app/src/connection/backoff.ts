@@ -1,4 +1,5 @@
 import type { Runtime } from "@khonsu/core";
+import { backoff } from "@khonsu/core/platform";
 
 export interface BackoffLimits {
   readonly minMs: number;
@@ -15,5 +16,5 @@ export function backoffMs(
   { maxMs, minMs }: BackoffLimits,
 ): number {
   const rounds = Math.floor(failureCount / addresses.length);
-  return Math.min(maxMs, minMs * 2 ** rounds) * (0.5 + runtime.random() / 2);
+  return backoff(runtime, rounds, minMs, maxMs, 0.5);
 }

@@ -2,7 +2,9 @@
  * What a runner does with a job that is due. Each step begins by checking that the row is as the runner saw
  * it (AP-38). Two runners of one job thus conflict, and so do a run and a `cancel`.
  */
+
 import { messageOf } from "@khonsu/core/errors";
+import { backoff } from "@khonsu/core/platform";
 import type { AppFunction, MutationContext, TableTypes } from "../definition.ts";
 import { type AppError, CallError, isAppError } from "../errors.ts";
 import { validArguments } from "../execution/admission.ts";
@@ -390,7 +392,7 @@ export class JobRun {
 
   /** It doubles, and is random so that jobs that have failed together do not return together. */
   #backoffMs(attempt: number): number {
-    return backoffMaxMs(attempt) * (0.5 + this.#steps.environment.runtime.random() / 2);
+    return backoff(this.#steps.environment.runtime, attempt - 1, SECOND_MS, BACKOFF_MAX_MS, 0.5);
   }
 
   #report(result: RunEnd["result"], attempt: number, error?: unknown): void {
@@ -406,6 +408,7 @@ function rewrite(table: JobTable, { args: _, slot, ...others }: Job): unknown {
   return table.update(slot, others);
 }
 
+/** The longest pause that an attempt can have been given. */
 function backoffMaxMs(attempt: number): number {
   return Math.min(BACKOFF_MAX_MS, SECOND_MS * 2 ** (attempt - 1));
 }

@@ -1,5 +1,8 @@
 /** Pauses of fixed, random and growing length, and timeouts for promises. All use the runtime's clock. */
 import type { Runtime } from "@khonsu/core";
+import { backoff } from "@khonsu/core/platform";
+
+export { backoff };
 
 /** @internal */
 export function pause(runtime: Runtime, milliseconds: number): Promise<void> {
@@ -24,20 +27,7 @@ export function untilBeat(runtime: Pick<Runtime, "now">, everyMs: number): numbe
  * the same time.
  */
 export function jittered(runtime: Runtime, milliseconds: number): number {
-  return milliseconds * (0.1 + 0.9 * runtime.random());
-}
-
-/**
- * How long to wait before another attempt, in milliseconds: random, and up to twice as long after each
- * failure.
- *
- * @param failures how many attempts have failed so far, starting at 0
- * @param firstMs the maximum delay after the first failure
- * @param maxMs the overall maximum delay
- * @internal
- */
-export function backoff(runtime: Runtime, failures: number, firstMs: number, maxMs: number): number {
-  return jittered(runtime, Math.min(maxMs, firstMs * 2 ** failures));
+  return backoff(runtime, 0, milliseconds, milliseconds);
 }
 
 /**

@@ -13,7 +13,7 @@ import type { OwnCommit } from "../rules/counter.ts";
 import { Sequences } from "../rules/sequences.ts";
 import { TransactionRules } from "../rules/transaction-rules.ts";
 import { TransactionSequences } from "../rules/transaction-sequences.ts";
-import { type Runtime, systemRuntime } from "../runtime.ts";
+import { backoff, type Runtime, systemRuntime } from "../runtime.ts";
 import type { Storage } from "../storage/storage.ts";
 import { withUniformIndexTypes } from "../storage/uniform-index-types.ts";
 import type { AbortScope } from "../transaction/abort-scope.ts";
@@ -470,7 +470,7 @@ export class StoreHost implements TransactionHost, LiveHost<TransactionState, Tr
    */
   pauseBefore(retry: number): number {
     if (retry <= IMMEDIATE_RETRIES) return 0;
-    return this.runtime.random() * Math.min(BACKOFF_CAP_MS, 2 ** (retry - IMMEDIATE_RETRIES - 1));
+    return backoff(this.runtime, retry - IMMEDIATE_RETRIES - 1, 1, BACKOFF_CAP_MS, 0);
   }
 
   noteRetry(): void {

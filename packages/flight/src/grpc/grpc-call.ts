@@ -14,10 +14,9 @@ import { messageOf } from "@khonsu/core/errors";
 import { untilAborted } from "@khonsu/core/internal";
 import { FlightError } from "../flight-error.ts";
 import { timeoutOf } from "./deadline.ts";
-import { readMessages } from "./read-messages.ts";
+import { PREFIX_BYTES, readMessages } from "./read-messages.ts";
 import { encodeText, type Status } from "./status.ts";
 
-const PREFIX_BYTES = 5;
 /** The next message is prepared as long as fewer bytes than this are queued for the client. */
 const WAITING_BYTES = 4 * 2 ** 20;
 /** How often an ended call checks whether its status has been sent, while the client is still writing. */

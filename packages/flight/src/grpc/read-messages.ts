@@ -4,7 +4,7 @@
  */
 import { FlightError, invalid, unsupported } from "../flight-error.ts";
 
-const PREFIX_BYTES = 5;
+export const PREFIX_BYTES = 5;
 /** Arrow's buffers begin at multiples of this. */
 const ALIGNMENT = 8;
 
