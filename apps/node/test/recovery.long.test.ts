@@ -1,7 +1,8 @@
 /** The manual's procedure after the loss of a majority, and reading the folder of a stopped node. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Recovered, ZERO_BALLOT } from "@khonsu/paxos";
+import type { Recovered } from "@khonsu/paxos";
+import { ZERO_BALLOT } from "@khonsu/paxos/internal";
 import { tableFromArrays } from "apache-arrow";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { withAcceptedEntries } from "../src/client/recovery/replay-log.ts";

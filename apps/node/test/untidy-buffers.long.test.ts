@@ -18,7 +18,7 @@ import {
   randomType,
   SCALAR_TYPES,
   TYPE_CASES,
-} from "@khonsu/testkit/values";
+} from "@khonsu/testkit/internal";
 import {
   type Data,
   Dictionary,

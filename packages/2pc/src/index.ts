@@ -9,16 +9,10 @@
 
 // Coordinating a transaction, and finishing one that was found in doubt.
 export type { CoordinatorEffect, CoordinatorState, Result, Task, Proposal } from "./coordinator-state.ts";
-export { DEFAULT_PACE, type PaceOptions, paceOptions } from "./options.ts";
+export type { PaceOptions } from "./options.ts";
 export { type OutcomeClass, outcomeClass } from "./outcome-class.ts";
 export { type Beginning, PacedCoordinator, type PacedCoordinatorOptions } from "./paced-coordinator.ts";
-export {
-  DEFAULT_RECOVERY_DELAY_TICKS,
-  Recovery,
-  type RecoveryOptions,
-  type Rescue,
-  type Unfinished,
-} from "./recovery.ts";
+export { Recovery, type RecoveryOptions, type Rescue, type Unfinished } from "./recovery.ts";
 
 // Participants: `OutcomeTable` for a replicated log, `DurableParticipant` for the log of a single store.
 export { DurableParticipant, type DurableRecord, type ParticipantStore } from "./durable-participant.ts";
@@ -38,20 +32,16 @@ export { checkRequest } from "./request-check.ts";
 // Shared types.
 export { InvariantViolation } from "./errors.ts";
 export type { LogRecord, Request, TransactionRecord } from "./message.ts";
-export type { AbortReason, Outcome, Status, StatusKind } from "./status.ts";
+export type { AbortReason, Outcome, Status } from "./status.ts";
 export {
-  checkTransactionId,
   compareTransactionIds,
   formatTransactionId,
   type ParticipantId,
-  parseTransactionId,
   type Timestamp,
   type TransactionId,
 } from "./transaction-id.ts";
 export { TransactionMap } from "./transaction-map.ts";
 export type { Merge, Vote } from "./vote.ts";
 
-// For implementers of a log (its suite is in `@khonsu/2pc/testing`), and for drivers with their own timing.
-export { beginRecovery, beginTransaction, stepCoordinator } from "./coordinator.ts";
-export type { CoordinatorInput, CoordinatorStep } from "./coordinator-state.ts";
+// For implementers of a log (its suite is in `@khonsu/2pc/testing`).
 export type { DecisionLog } from "./decision-log.ts";

@@ -2,13 +2,9 @@
  * The definition of an app: its tables, migrations and functions. It is plain data, so that a node can run an
  * app that was defined with another copy of this package.
  */
-import {
-  checkKey,
-  type RowTableContext,
-  type RowType,
-  type TransactionContext,
-  type WantedPartitioning,
-} from "@khonsu/core";
+
+import type { RowTableContext, RowType, TransactionContext, WantedPartitioning } from "@khonsu/core";
+import { checkKey } from "@khonsu/core/internal";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { isFunctionName } from "./api.ts";
 import {

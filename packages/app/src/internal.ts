@@ -15,7 +15,7 @@ export {
 } from "./connection/protocol.ts";
 export { Resender } from "./connection/resend.ts";
 export { isApp } from "./definition.ts";
-export { IN_DOUBT, isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
+export { isInDoubt, isOutage, UNAVAILABLE } from "./execution/call.ts";
 export type { AppCode, Supervisor } from "./execution/supervisor.ts";
 export { type ForwardedCall, Forwarder, type ForwardingOptions, serveForwarded } from "./forwarding.ts";
 export { frozenUser } from "./frozen-user.ts";
@@ -30,14 +30,13 @@ export {
   resumeJobs,
   retryJobs,
 } from "./jobs/job-admin.ts";
-export type { RunEnd } from "./jobs/job-run.ts";
-export { ALL_FUNCTIONS, isMoving, type JobSettings, pauseOf, readMarker } from "./jobs/job-settings.ts";
+export { ALL_FUNCTIONS, type JobSettings, pauseOf, readMarker } from "./jobs/job-settings.ts";
 export type { JobSteps } from "./jobs/job-steps.ts";
 export { type JobSummary, summarizeJobs } from "./jobs/job-summary.ts";
 export { listJobTables, routeOfJobTable } from "./jobs/job-table.ts";
 export { type FollowLedKeys, ShardJobs } from "./jobs/shard-jobs.ts";
 export { type AppObserver, type Hold, ON_APP } from "./lifetime.ts";
-export { ClientSubscriptions, type RoundSink } from "./live/client-subscriptions.ts";
+export { ClientSubscriptions } from "./live/client-subscriptions.ts";
 export type { QuerySource } from "./live/query-source.ts";
 export type { Attempt, AttemptListener, Connection } from "./open-call.ts";
 export { ClientOrder } from "./order/client-order.ts";

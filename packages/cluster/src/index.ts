@@ -30,13 +30,15 @@ export type { PlannedAction } from "./migration/growth/index.ts";
 export { ClusterNode, type ClusterNodeOptions } from "./node/index.ts";
 export type { ClusterLayout } from "./placement/cluster-layout.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
-// In this entry point, `KeyMigration` has the released names of fields.
-export type { KeyMigration as KeyMove } from "./placement/key-layout.ts";
+export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./placement/key-layout.ts";
+export type { KeyMapOptions } from "./placement/key-map.ts";
 export type {
   KeyPlacement,
+  KeyTable,
   Placement,
 } from "./placement/placement.ts";
 export type { ClaimRequest } from "./ports/claim-request.ts";
+export type { ReplicaIdentity } from "./ports/consensus.ts";
 export type {
   CommitCoordinator,
   CommitResult,
@@ -68,6 +70,7 @@ export {
 } from "./replica/index.ts";
 export { IndexBuilds } from "./replica/index-builds.ts";
 export type { MemoryBudget } from "./replica/memory-budget.ts";
+export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export {
   type ClusterChange,
   type ClusterCommitEvent,
@@ -90,8 +93,9 @@ export {
   type WatchStart,
 } from "./session/index.ts";
 export type { AssumedOutcome, ShardStatus } from "./shard/index.ts";
+export type { Refusal } from "./shard/refusal.ts";
 export type { IncomingMigration, Ownership, ShardOwnership } from "./shard/shard-migration.ts";
-export type { ChangeMode } from "./shard/transaction.ts";
+export type { ChangeMode, Commitment, ShardTransaction } from "./shard/transaction.ts";
 export {
   decodeShardRequest,
   decodeShardResponse,

@@ -5,16 +5,7 @@
  * invariants of the logs.
  */
 export type { EtcdTls } from "./client/endpoint.ts";
-export type {
-  Change,
-  Compare,
-  Etcd,
-  EtcdOperation,
-  EtcdSpace,
-  Range,
-  Txn,
-  WatchedRange,
-} from "./client/etcd.ts";
+export type { Change, Etcd, EtcdSpace, Range, Txn, WatchedRange } from "./client/etcd.ts";
 export { EtcdClient, type EtcdClientOptions } from "./client/etcd-client.ts";
 export { EtcdError, type EtcdErrorCode } from "./errors.ts";
 export { EtcdLogs, type EtcdLogsOptions } from "./etcd-logs.ts";

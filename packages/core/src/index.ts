@@ -17,10 +17,11 @@ export {
   KhonsuError,
   type KhonsuErrorOptions,
 } from "./errors.ts";
-export { batchForIpc } from "./ipc/ipc-input.ts";
+export type { Decompress } from "./ipc/stream-message.ts";
 export type { IsolationLevel } from "./isolation/open-transactions.ts";
-export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./isolation/timestamp.ts";
-export { checkKey, KEY_LENGTH_MAX, type KeySelection, toRange } from "./key.ts";
+export type { KeyRange } from "./isolation/predicate.ts";
+export type { CommitTimestamp } from "./isolation/timestamp.ts";
+export { checkKey, type KeySelection, toRange } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
 export { createdAt, serial, uuid, withDefault } from "./row-codec/column-defaults.ts";
@@ -58,6 +59,7 @@ export type {
 } from "./row-codec/index-values.ts";
 export type { Partitioning, PartitionOptions, WantedPartitioning } from "./row-codec/partitioning.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
+export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   type IndexColumns,
   type IndexesOn,
@@ -97,6 +99,7 @@ export type { LeakReport, OpenOptions } from "./store/open-options.ts";
 export type { ConflictCounts, Stats } from "./store/stats.ts";
 export { Khonsu } from "./store/store.ts";
 export { Transaction } from "./store/transaction.ts";
+export type { ChangedRowIds, RowTable, TableChunk } from "./table/row-table.ts";
 export type { AlterOptions, DefineOptions, TableOptions } from "./table/table-change.ts";
 export { check, orElse } from "./transaction/composition.ts";
 export type { ConflictResolution } from "./transaction/conflict-policy.ts";

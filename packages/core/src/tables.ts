@@ -8,24 +8,17 @@ export { type Flow, run as runFlow, wait } from "./access/flow.ts";
 export { HEAP_BYTES, type HeapGuard, heapOfRows } from "./access/heap-use.ts";
 export { appendedDifference, writtenDifference, writtenKeys } from "./access/own-difference.ts";
 export { LOOKUPS_MAX, type TableAccess } from "./access/table-access.ts";
-export { ALL_ROWS, type IndexedTable, type TableGuards } from "./access/table-guards.ts";
-export {
-  type ListOptions,
-  type PartitionSummary,
-  type StoredKey,
-  selectionOf,
-  type TableSummary,
-} from "./access/table-listing.ts";
+export type { IndexedTable, TableGuards } from "./access/table-guards.ts";
+export { type ListOptions, type StoredKey, selectionOf, type TableSummary } from "./access/table-listing.ts";
 export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
 export { isDeclaredAs, openDeclared, type TableStore } from "./access/table-store.ts";
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
-export { bytesOfCell, type Cell, cellOfText, isSameCell, textOfCell } from "./engine/cells/cell.ts";
+export { bytesOfCell, cellOfText, isSameCell, textOfCell } from "./engine/cells/cell.ts";
 export { cellsOfRow, cellTypeOf } from "./engine/cells/cell-types.ts";
 export { decimalOfCell } from "./engine/cells/decimal-text.ts";
-export type { CellStorage, CellType } from "./engine/cells/flat-cells.ts";
 export { sqlDefaultColumn, sqlDefaultOf, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export { checkTableKey } from "./key.ts";
@@ -34,7 +27,6 @@ export {
   isPartitionKey,
   PARTITION_PREFIX,
   PARTITIONS_END,
-  type PartitionName,
   partitionKey,
   partitionKeys,
   partitionNameOf,
@@ -83,11 +75,10 @@ export {
   checkPartitionOptions,
   describePartitioning,
   isSamePartitioning,
-  PARTITIONS_DEFAULT,
   withCount,
 } from "./row-codec/partitioning.ts";
 export { haveSameValues } from "./row-codec/recode.ts";
-export { type CompositeKey, keyValueOf, type RowKey } from "./row-codec/row-key.ts";
+export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   columnsOfCondition,
@@ -120,7 +111,7 @@ export {
   isChangeWithSetNull,
   isStrictChange,
 } from "./table/change-codec.ts";
-export { conformWhole, isOwnStep } from "./table/conform.ts";
+export { conformWhole } from "./table/conform.ts";
 export {
   constraintViolated,
   decodeDefinition,

@@ -1,6 +1,7 @@
 /**
  * The entry point `@khonsu/core/transactions`, for implementing another kind of store. It exports the code
- * that embedded and cluster transactions share: the retry loop, scopes, and option validation.
+ * that embedded and cluster transactions share: the retry loop, scopes, and option validation. It is not
+ * meant for applications, and may change in any release.
  */
 
 export { WriteSet } from "./isolation/write-set.ts";
@@ -12,7 +13,6 @@ export { AbortScope } from "./transaction/abort-scope.ts";
 export type { ConflictPolicy, RowPolicy } from "./transaction/conflict-policy.ts";
 export {
   checkBeginOptions,
-  checkExpectation,
   checkIsolation,
   checkLoadOptions,
   checkMergeOptions,
@@ -23,18 +23,8 @@ export {
   onlyReads,
   type ScanPlan,
   scanPlan,
-  type UpsertPolicy,
   upsertPolicy,
 } from "./transaction/options.ts";
-export { callResolver, type ErrorClass } from "./transaction/resolver.ts";
-export { type HandleOf, requestRetry, runNested, runOrElse } from "./transaction/scopes.ts";
+export { callResolver } from "./transaction/resolver.ts";
 export { type Conflict, type TransactHost, transact } from "./transaction/transact.ts";
-export {
-  RETRY,
-  type Savepoint,
-  type Scope,
-  type ScopedHost,
-  ScopedState,
-  type TransactionStatus,
-  type UndoableWrites,
-} from "./transaction/transaction-state.ts";
+export { type ScopedHost, ScopedState } from "./transaction/transaction-state.ts";

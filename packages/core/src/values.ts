@@ -3,20 +3,18 @@
  * which defines the value of a key. `rows.ts` holds a table whose rows are changed by key. `ipc.ts` encodes a
  * value as bytes.
  *
- * The exports are for storages and transports, as `@khonsu/core/values`.
+ * The exports are for this project's storages and transports, as `@khonsu/core/values`. They may change in
+ * any release.
  */
 
 export { ownSchema } from "./arrow/adopt-type.ts";
 export { toRecordBatch } from "./arrow/batch-input.ts";
 export { checkRows } from "./arrow/checks/check-rows.ts";
-export type { Model } from "./arrow/concat.ts";
 export { concatWidening, doAllValuesFit, gatherRows, narrowed, withUsedValues } from "./arrow/concat.ts";
-export type { DictionaryPolicy } from "./arrow/dictionaries/dictionary-plan.ts";
 export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/dictionaries/index-types.ts";
-export type { KeyReader, KeyValue } from "./arrow/key-value.ts";
-export type { Layout } from "./arrow/layout.ts";
+export type { KeyValue } from "./arrow/key-value.ts";
 export { childTypes, hasLargeOffsets, layoutOf, someType } from "./arrow/layout.ts";
-export { rangesOfSize, type SizedRange } from "./arrow/logical-size.ts";
+export { rangesOfSize } from "./arrow/logical-size.ts";
 export { nullRowBytes } from "./arrow/null-column.ts";
 export type { RowRange } from "./arrow/ranges.ts";
 export { wholeRanges } from "./arrow/ranges.ts";
@@ -31,26 +29,23 @@ export { readFlatStream, rememberSchema, writeFlatStream } from "./ipc/flat-stre
 export { decodeForeign } from "./ipc/foreign-ipc.ts";
 export { decodeBatches, decodeStream, encodeBatches } from "./ipc/ipc.ts";
 export { PREFIX_BYTES, prefixBytesAt } from "./ipc/message-prefix.ts";
-export { emptyBatch, type MessageBatches, readMessages } from "./ipc/read-messages.ts";
+export { emptyBatch, readMessages } from "./ipc/read-messages.ts";
 export { nameFields } from "./ipc/read-stream.ts";
 export {
   bodyBytesOf,
   type Decompress,
-  type FileFooter,
   openMessage,
   readFooter,
   type StreamMessage,
 } from "./ipc/stream-message.ts";
 export { StreamWriter, writeStream } from "./ipc/stream-writer.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
-export type { ChunkedValue } from "./table/chunked-value.ts";
-export { describeKey, type KeyColumns, keyColumnIndex } from "./table/key-column.ts";
+export { describeKey, keyColumnIndex } from "./table/key-column.ts";
 export type { ChangedRowIds, RowTable, TableChunk } from "./table/row-table.ts";
 export type { Rows } from "./values/rows.ts";
 export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";
 export {
   appendRows,
-  chunksAddedTo,
   chunksOf,
   fromChunks,
   hasRoomFor,
@@ -60,4 +55,4 @@ export {
   toBatch,
   toTable,
 } from "./values/stored-value.ts";
-export { type TableRecords, type TableRow, type TableSegment, tableOf } from "./values/table-records.ts";
+export { type TableRecords, type TableRow, tableOf } from "./values/table-records.ts";

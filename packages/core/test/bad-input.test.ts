@@ -6,7 +6,6 @@ import { readFileSync } from "node:fs";
 import { Field, Int32, makeData, RecordBatch, Schema, Struct, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
 import {
-  BEFORE_ANY,
   type ErrorCode,
   Khonsu,
   KhonsuError,
@@ -14,6 +13,7 @@ import {
   rowType,
   type Transaction,
 } from "../src/index.ts";
+import { BEFORE_ANY } from "../src/isolation/timestamp.ts";
 import { rows, valueIn } from "./batches.ts";
 import { ManualStorage } from "./hand-driven-storage.ts";
 import { settle, VirtualRuntime } from "./virtual-runtime.ts";

@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import * as arrow from "apache-arrow";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { date, decimal, Khonsu, list, optional, rowType, struct } from "../src/index.ts";
 
 const random = new Random(Number(process.argv[2]));

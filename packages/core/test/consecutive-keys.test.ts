@@ -1,7 +1,7 @@
 /** Rows whose keys count up are found without the hash index, and all others through it (TB-11). */
 import { Float64, Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 
 const Plain = rowType({ id: new Float64(), value: new Int32() }, { key: "id" });

@@ -4,14 +4,11 @@ import { howMany } from "@khonsu/properties/how-many";
 import { type DataType, Field, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import {
-  buildSliced,
-  describeRows,
-  Random,
-  randomModels,
-  randomType,
-  TYPE_CASES,
-} from "../../testkit/src/values/index.ts";
+import { buildSliced } from "../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../testkit/src/values/models.ts";
+import { Random } from "../../testkit/src/values/random.ts";
+import { describeRows } from "../../testkit/src/values/read-models.ts";
+import { randomType, TYPE_CASES } from "../../testkit/src/values/types.ts";
 import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
 import type { Cell } from "../src/engine/cells/cell.ts";
 import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";

@@ -3,7 +3,7 @@
 import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import type { KeyValue } from "../src/arrow/key-value.ts";
 import { abbreviate } from "../src/engine/indexes/abbreviated-key.ts";
 import { BTree } from "../src/engine/indexes/btree.ts";

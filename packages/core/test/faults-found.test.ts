@@ -1,6 +1,7 @@
 /** Regression tests. Each one repeats the schedule of a bug that other tests found in the store. */
 import { expect, test, vi } from "vitest";
-import { BEFORE_ANY, type CommitTimestamp, Khonsu, type KhonsuError, systemRuntime } from "../src/index.ts";
+import { type CommitTimestamp, Khonsu, type KhonsuError, systemRuntime } from "../src/index.ts";
+import { BEFORE_ANY } from "../src/isolation/timestamp.ts";
 import { rows, valueIn } from "./batches.ts";
 
 test("a key that was read as absent and then written by the same transaction exists", async () => {

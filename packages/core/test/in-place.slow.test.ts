@@ -7,7 +7,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Bool, Float64, Int32, Int64, type RecordBatch, Utf8 } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { Khonsu, optional, type RowsCommitRecord, rowType } from "../src/index.ts";
 import { Rows } from "../src/values/rows.ts";
 import { deletionOf, upsertOf } from "./row-changes.ts";

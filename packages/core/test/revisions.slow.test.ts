@@ -7,7 +7,7 @@ import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { howMany } from "@khonsu/properties/how-many";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { ByteReader } from "../src/engine/cells/cell-codec.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { UndoLog } from "../src/engine/undo/undo-log.ts";

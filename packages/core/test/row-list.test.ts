@@ -15,13 +15,11 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import {
-  buildSliced,
-  describeRows,
-  Random,
-  randomModels,
-  randomType,
-} from "../../testkit/src/values/index.ts";
+import { buildSliced } from "../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../testkit/src/values/models.ts";
+import { Random } from "../../testkit/src/values/random.ts";
+import { describeRows } from "../../testkit/src/values/read-models.ts";
+import { randomType } from "../../testkit/src/values/types.ts";
 import { ByteWriter } from "../src/engine/cells/cell-codec.ts";
 import { encodeChanges, type RowChange } from "../src/engine/change-record.ts";
 import { isKhonsuError } from "../src/index.ts";

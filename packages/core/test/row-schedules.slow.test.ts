@@ -8,7 +8,7 @@
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { Khonsu, rowType } from "../src/index.ts";
 import {
   apply,

@@ -2,7 +2,7 @@
 import { collectGarbage } from "@khonsu/properties/collect-garbage";
 import { Binary, Dictionary, Field, Float64, Int32, List, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
 
 const Job = rowType(

@@ -5,7 +5,7 @@
 import { howMany, isLong } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import {
   isKhonsuError,
   Khonsu,

@@ -3,7 +3,6 @@ import { Dictionary, Int8, Int32, type RecordBatch, Table, Utf8 } from "apache-a
 import { expect, test, vi } from "vitest";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import {
-  BEFORE_ANY,
   type CommitRecord,
   Khonsu,
   list,
@@ -12,6 +11,7 @@ import {
   type Storage,
   struct,
 } from "../src/index.ts";
+import { BEFORE_ANY } from "../src/isolation/timestamp.ts";
 import { decodeBatches, encodeBatches, type RowTable, type TableChunk } from "../src/values.ts";
 
 /** Keeps one table as chunks, rewrites only those that change, and joins them at a load. */

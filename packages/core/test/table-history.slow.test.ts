@@ -1,7 +1,7 @@
 /** RW-16: a watch that starts in the past sees each commit as it was, however the table has kept it. */
 import { Float64, Int32, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { HistorySegment } from "../src/engine/undo/table-history.ts";
 import { type CommitTimestamp, Khonsu, optional, rowType } from "../src/index.ts";
 

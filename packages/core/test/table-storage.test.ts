@@ -2,7 +2,8 @@
 import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
-import { BEFORE_ANY, Khonsu, RowCodec, rowType } from "../src/index.ts";
+import { Khonsu, RowCodec, rowType } from "../src/index.ts";
+import { BEFORE_ANY } from "../src/isolation/timestamp.ts";
 import { inferredKey } from "../src/tables.ts";
 import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/values.ts";
 

@@ -4,7 +4,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Int32, Utf8 } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { UndoLog } from "../src/engine/undo/undo-log.ts";
 import { UndoRecord } from "../src/engine/undo/undo-record.ts";
 import {

@@ -2,7 +2,7 @@
 import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import { Random } from "../../testkit/src/values/index.ts";
+import { Random } from "../../testkit/src/values/random.ts";
 import { UndoLog } from "../src/engine/undo/undo-log.ts";
 import { UndoSummary } from "../src/engine/undo/undo-summary.ts";
 import { Khonsu, rowType, type Transaction, type TransactionOptions } from "../src/index.ts";

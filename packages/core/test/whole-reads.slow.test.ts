@@ -17,13 +17,11 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
-import {
-  buildSliced,
-  describeRows,
-  Random,
-  randomModels,
-  TYPE_CASES,
-} from "../../testkit/src/values/index.ts";
+import { buildSliced } from "../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../testkit/src/values/models.ts";
+import { Random } from "../../testkit/src/values/random.ts";
+import { describeRows } from "../../testkit/src/values/read-models.ts";
+import { TYPE_CASES } from "../../testkit/src/values/types.ts";
 import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
 import { concatBatches } from "../src/arrow/concat.ts";
 import { copyBytes } from "../src/arrow/copy-buffers.ts";

@@ -1,2 +1,3 @@
 /** `@khonsu/flight/internal`: what only the packages of Khonsu use. It may change in any release. */
-export { type ActionCall, callAction } from "./call-action.ts";
+
+export { callAction } from "./call-action.ts";

@@ -1,6 +1,6 @@
 /** Turns tables into FlightData and back, using the bytes of apache-arrow's own streams. */
 import { create } from "@bufbuild/protobuf";
-import { batchForIpc } from "@khonsu/core";
+import { batchForIpc } from "@khonsu/core/internal";
 import { Message, Table, tableFromIPC, tableToIPC } from "apache-arrow";
 import {
   type FlightData,

@@ -6,7 +6,8 @@
 
 import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
-import { HashRing, ownedTokens, placeShards, rangeMovements } from "../src/index.ts";
+import { HashRing, placeShards } from "../src/index.ts";
+import { ownedTokens, rangeMovements } from "../src/token-range.ts";
 import { equalNodes } from "./arbitraries.ts";
 import { loads, replicasMoved } from "./loads.ts";
 

@@ -11,7 +11,6 @@
  */
 
 export type { Ballot } from "./ballot.ts";
-export { compareBallots, formatBallot, ZERO_BALLOT } from "./ballot.ts";
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
@@ -26,10 +25,10 @@ export {
   type ReplicatedLogOptions,
   type ReplicatedLogStatus,
 } from "./driver/replicated-log.ts";
-export { type ProposalOutcome, RefusedError, type Waiter } from "./driver/waiting.ts";
-export type { Effect, EffectKind, EffectOf, PersistEffect, WriteId } from "./effect.ts";
+export type { ProposalOutcome, Waiter } from "./driver/waiting.ts";
+export type { Effect, PersistEffect, WriteId } from "./effect.ts";
 export { PaxosError, type PaxosErrorCode, type Refusal, type RefusalCode } from "./errors.ts";
-export type { Input, InputKind, InputOf } from "./input.ts";
+export type { Input } from "./input.ts";
 export type {
   AcceptorStorage,
   Recovered,
@@ -38,8 +37,7 @@ export type {
   StagedCheckpoint,
   WriteBatch,
 } from "./log/acceptor-storage.ts";
-export { isIntact } from "./log/checksum.ts";
-export type { DurableRecord, DurableRecordKind } from "./log/durable-record.ts";
+export type { DurableRecord } from "./log/durable-record.ts";
 export type {
   CommandEntry,
   DecidedEntry,
@@ -50,26 +48,11 @@ export type {
   Proposal,
   ProposalId,
 } from "./log/entry.ts";
-export { withoutCommand } from "./log/omitted-command.ts";
 export { type DamagedRecord, EMPTY_DISK, recover, type StoredRecord } from "./log/recovery.ts";
-export { NO_SLOT, type Slot, slot } from "./log/slot.ts";
+export type { Slot } from "./log/slot.ts";
 export type { Configuration, Learner, MembershipChange, QuorumSizes } from "./membership/configuration.ts";
-export type { AcceptedEntry, Envelope, HeartbeatState, Message, MessageKind, MessageOf } from "./message.ts";
-export {
-  DEFAULT_LIMITS,
-  type LeaseOptions,
-  type ReplicaLimits,
-  type ReplicaOptions,
-  type StartMode,
-} from "./options.ts";
+export type { AcceptedEntry, Envelope, HeartbeatState, Message } from "./message.ts";
+export type { LeaseOptions, ReplicaLimits, ReplicaOptions, StartMode } from "./options.ts";
 export { Replica } from "./replica.ts";
-export {
-  formatReplica,
-  incarnationOf,
-  type NodeId,
-  nodeId,
-  nodeOf,
-  type ReplicaId,
-  replicaId,
-} from "./replica-id.ts";
+export { type NodeId, nodeOf, type ReplicaId, replicaId } from "./replica-id.ts";
 export type { BriefStatus, Role, Status } from "./status.ts";

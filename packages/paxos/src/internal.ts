@@ -1,13 +1,10 @@
 /** `@khonsu/paxos/internal`: what only the packages of Khonsu use. It may change in any release. */
-export { maxBallot, sameBallot } from "./ballot.ts";
-export { invariant } from "./errors.ts";
-export { chainAfter, crc32c, entryChecksum, type UnsealedEntry } from "./log/checksum.ts";
-export {
-  acceptQuorumSize,
-  consecutiveQuorumsMeet,
-  isAcceptQuorum,
-  isPrepareQuorum,
-  prepareQuorumSize,
-  quorumsMeet,
-} from "./membership/quorum.ts";
-export { compareReplicas } from "./replica-id.ts";
+
+export { compareBallots, formatBallot, ZERO_BALLOT } from "./ballot.ts";
+export { bootstrapConfiguration } from "./driver/log-admin.ts";
+export { crc32c, entryChecksum, isIntact } from "./log/checksum.ts";
+export { withoutCommand } from "./log/omitted-command.ts";
+export { slot } from "./log/slot.ts";
+export type { MessageKind, MessageOf } from "./message.ts";
+export { formatReplica } from "./replica-id.ts";
+export { ballotOf, checkpointDataAt, commandAt, randomStream } from "./testing/record-stream.ts";

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import type { RefusedError } from "../src/driver/waiting.ts";
 import {
   type AcceptorStorage,
   type Configuration,
@@ -7,7 +8,6 @@ import {
   type Effect,
   type Envelope,
   type PaxosError,
-  type RefusedError,
   type ReplicaId,
   type ReplicaOptions,
   replicaId,

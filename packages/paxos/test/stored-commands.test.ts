@@ -11,7 +11,8 @@ import {
   type StateMachine,
 } from "../src/index.ts";
 import { slot } from "../src/log/slot.ts";
-import { ballotOf, checkpointDataAt, commandAt, MemoryDisk } from "../src/testing/index.ts";
+import { MemoryDisk } from "../src/testing/index.ts";
+import { ballotOf, checkpointDataAt, commandAt } from "../src/testing/record-stream.ts";
 
 const [SELF, PEER] = [replicaId(1), replicaId(2)];
 const GROUP = { voters: [SELF, PEER, replicaId(3)], learners: [], retired: [], quorums: "majority" } as const;

@@ -5,7 +5,6 @@ export type { WatchedStore } from "./first-change.ts";
 export type { Parameter, Parameters } from "./parameters.ts";
 export type { EngineOptions } from "./query/engine-host.ts";
 export type { SnapshotResult } from "./query/open-query.ts";
-export type { PlannedTable } from "./query/planned-table.ts";
 export {
   type ExecuteCall,
   type ExecuteResult,
@@ -18,7 +17,5 @@ export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";
 export type { SqlForeignKey } from "./tables/catalog.ts";
-export type { Column } from "./tables/columns.ts";
-export type { TableRef } from "./tables/names.ts";
 export { SqlTransaction } from "./transaction/transaction.ts";
 export type { SqlCall } from "./transaction/work.ts";

@@ -2,4 +2,4 @@
 
 export { conditionText, defaultText, referenceText } from "./tables/rule-text.ts";
 export { announcesDump, type ColumnsOf, withDumpLiterals } from "./text/dump-literals.ts";
-export { type Statements, splitStatements, withoutComments } from "./text/statements.ts";
+export { splitStatements, withoutComments } from "./text/statements.ts";

@@ -15,7 +15,8 @@ import {
 } from "@khonsu/core/apache-arrow";
 import { isDate, isFloat32Array, isUint8Array } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
-import { buildColumn, CellError, inferRows, type Plain } from "@khonsu/files/values";
+import { buildColumn, CellError, inferRows } from "@khonsu/files/internal/values";
+import type { Plain } from "@khonsu/files/values";
 import { SqlError } from "./sql-error.ts";
 import { digitsOf, isWideNumeric, NUMERIC_SCALE } from "./values/exact-numeric.ts";
 import { isBytes, isText } from "./values/scalar.ts";

@@ -40,7 +40,7 @@ export class SqlStatement {
     return this.kind === "query" || this.#plan.target?.returning !== undefined;
   }
 
-  /** What the statement reads. */
+  /** What the statement reads. @internal */
   get tables(): Plan["tables"] {
     return this.#plan.tables;
   }

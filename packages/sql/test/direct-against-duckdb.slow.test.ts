@@ -2,7 +2,8 @@
  * Generated statements by key give the same results without the engine, in the engine with access by key, in
  * the engine on the whole table, and in plain DuckDB (SQ-4, SQ-8).
  */
-import { batchOf, columnReaders, parseSchema, toJson } from "@khonsu/files/values";
+import { batchOf, columnReaders, toJson } from "@khonsu/files/internal/values";
+import { parseSchema } from "@khonsu/files/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Field, type RecordBatch, Schema, Utf8View } from "apache-arrow";
 import { afterAll, expect, test, vi } from "vitest";

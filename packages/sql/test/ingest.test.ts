@@ -1,6 +1,7 @@
 /** Whole tables, the list of tables, and the interface that the Flight SQL service asks for. */
 import { createRequire } from "node:module";
-import { batchOfRows, columnReaders, rowsOf, schemaText } from "@khonsu/files/values";
+import { columnReaders } from "@khonsu/files/internal/values";
+import { batchOfRows, rowsOf, schemaText } from "@khonsu/files/values";
 import type { SqlDatabase as FlightDatabase } from "@khonsu/flight";
 import { DataType, Field, FixedSizeBinary, List, type RecordBatch, Schema, type TypeMap } from "apache-arrow";
 import { expect, test } from "vitest";

@@ -1,5 +1,7 @@
 /** A column or row that the engine does not have never reads as null or absent (SQ-1 to SQ-3). */
-import { batchForIpc, type TransactionContext } from "@khonsu/core";
+
+import type { TransactionContext } from "@khonsu/core";
+import { batchForIpc } from "@khonsu/core/internal";
 import { rowsOf } from "@khonsu/files/values";
 import { type RecordBatch, RecordBatchStreamWriter, tableFromIPC } from "apache-arrow";
 import { beforeEach, expect, test } from "vitest";

@@ -1,5 +1,6 @@
 /** Columns of every type come out of the engine as they went in. A failure prints its seed. */
-import { batchOf, columnReaders, type Plain, schemaText } from "@khonsu/files/values";
+import { batchOf, columnReaders } from "@khonsu/files/internal/values";
+import { type Plain, schemaText } from "@khonsu/files/values";
 import { howMany } from "@khonsu/properties/how-many";
 import {
   type Data,

@@ -1,6 +1,6 @@
 /** Compares the encoded Arrow messages with those that apache-arrow writes. */
-import { batchForIpc } from "@khonsu/core";
-import { everyType, labelled, numbered } from "@khonsu/testkit/storage-suite";
+import { batchForIpc } from "@khonsu/core/internal";
+import { everyType, labelled, numbered } from "@khonsu/testkit/internal";
 import {
   DataType,
   type Field,

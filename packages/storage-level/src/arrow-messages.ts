@@ -5,7 +5,6 @@
  * numbers dictionaries differently in each process, so their schemas could not be shared anyway.
  */
 
-import { batchForIpc } from "@khonsu/core";
 import {
   DataType,
   type Field,
@@ -13,7 +12,7 @@ import {
   RecordBatchReader,
   type Schema,
 } from "@khonsu/core/apache-arrow";
-import { readFlatBatches } from "@khonsu/core/internal";
+import { batchForIpc, readFlatBatches } from "@khonsu/core/internal";
 import { type EncodedBatch, encodeFlatBatch, nameFields, StreamWriter } from "@khonsu/core/values";
 import { Buffer } from "./buffer.ts";
 

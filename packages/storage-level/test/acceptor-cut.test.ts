@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Slot, WriteId } from "@khonsu/paxos";
-import { ballotOf, commandAt } from "@khonsu/paxos/testing";
+import { ballotOf, commandAt } from "@khonsu/paxos/internal";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelAcceptorLog } from "../src/acceptor/index.ts";
 import { ROOM_BYTES } from "../src/journal/durable-file.ts";

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Slot, WriteId } from "@khonsu/paxos";
-import { ballotOf, commandAt } from "@khonsu/paxos/testing";
+import { ballotOf, commandAt } from "@khonsu/paxos/internal";
 import { Prng } from "@khonsu/testkit/simulator";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";

@@ -3,8 +3,8 @@
  * Lost records must be detected when the database is opened.
  */
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
-import { recover, replicaId, withoutCommand } from "@khonsu/paxos";
-import { ballotOf, checkpointDataAt, commandAt, randomStream } from "@khonsu/paxos/testing";
+import { recover, replicaId } from "@khonsu/paxos";
+import { ballotOf, checkpointDataAt, commandAt, randomStream, withoutCommand } from "@khonsu/paxos/internal";
 import { expect, test, vi } from "vitest";
 import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
 import { LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";

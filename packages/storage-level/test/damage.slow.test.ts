@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CommitRecord, isKhonsuError } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
-import { append, commit, loadAll, numbered, prefixLength, put, remove } from "@khonsu/testkit/storage-suite";
+import { append, commit, loadAll, numbered, prefixLength, put, remove } from "@khonsu/testkit/internal";
 import { ClassicLevel as Level } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { isKhonsuError, Khonsu, MemoryStorage, type Storage } from "@khonsu/core";
 import { someOf } from "@khonsu/properties/how-many";
+import { FaultyStorage, type StorageFault } from "@khonsu/testkit/internal";
 import { Prng } from "@khonsu/testkit/simulator";
-import { FaultyStorage, type StorageFault } from "@khonsu/testkit/storage-suite";
 import { describe, expect, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
 import { audit, openAccounts, takeStep, WORKERS } from "./ledger.ts";

@@ -3,7 +3,7 @@
  * concurrently, until it is killed.
  */
 import { Khonsu } from "@khonsu/core";
-import { executeOnStore } from "@khonsu/testkit/simulator";
+import { executeOnStore } from "@khonsu/testkit/internal";
 import type { AbstractTransaction } from "@khonsu/testkit/workloads";
 import { LevelStorage } from "../src/index.ts";
 

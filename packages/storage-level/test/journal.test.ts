@@ -15,7 +15,7 @@ import {
   numbered,
   prefixLength,
   put,
-} from "@khonsu/testkit/storage-suite";
+} from "@khonsu/testkit/internal";
 import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type BatchOperation, LevelStorage } from "../src/index.ts";

@@ -12,7 +12,7 @@ import {
   numbered,
   put,
   remove,
-} from "@khonsu/testkit/storage-suite";
+} from "@khonsu/testkit/internal";
 import { expect, test } from "vitest";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { countingDatabase } from "./counting-database.ts";

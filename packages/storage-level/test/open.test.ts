@@ -8,7 +8,7 @@ import { chmod, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/p
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
-import { assertContents, commit, loadAll, numbered, put } from "@khonsu/testkit/storage-suite";
+import { assertContents, commit, loadAll, numbered, put } from "@khonsu/testkit/internal";
 import { ClassicLevel as Level } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { levelCodeOf } from "../src/failures.ts";

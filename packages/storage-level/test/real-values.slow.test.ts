@@ -3,7 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Khonsu } from "@khonsu/core";
-import { type GeneratedRow, Random, TableGenerator } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/internal";
+import { type GeneratedRow, TableGenerator } from "@khonsu/testkit/values";
 import { expect, onTestFinished, test } from "vitest";
 import { LevelStorage } from "../src/index.ts";
 

@@ -4,8 +4,8 @@
  */
 import { concatBatches, Khonsu, rowType, type StoredEntry, type Transaction } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
+import { describeSchema, everyType, rowsOf } from "@khonsu/testkit/internal";
 import { Prng } from "@khonsu/testkit/simulator";
-import { describeSchema, everyType, rowsOf } from "@khonsu/testkit/storage-suite";
 import { Dictionary, Field, Int8, Int32, RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { type LevelDatabase, LevelStorage } from "../src/index.ts";

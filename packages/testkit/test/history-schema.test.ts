@@ -6,7 +6,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseOperation } from "../src/history/index.ts";
+import { parseOperation } from "../src/history/parse-operation.ts";
 
 const root = join(import.meta.dirname, "..");
 const schema = JSON.parse(readFileSync(join(root, "history.schema.json"), "utf8"));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Khonsu, optional, rowType, type Transaction } from "@khonsu/core";
 import { LevelStorage } from "@khonsu/storage-level";
-import { Random } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/internal";
 import { Field, Int32, Struct, Utf8 } from "apache-arrow";
 import { expect, onTestFinished, test } from "vitest";
 import { SharedKhonsu } from "../src/index.ts";

@@ -11,3 +11,5 @@ export {
 } from "./clients/remote-cluster.ts";
 export { TransportError, type TransportErrorCode } from "./errors.ts";
 export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
+export type { NodeResponse } from "./server/connect-handler.ts";
+export type { NodeRequest } from "./server/connection-info.ts";

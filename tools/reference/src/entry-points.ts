@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 export interface EntryPoint {
-  /** As it is imported: `@khonsu/core/isolation`. */
+  /** As it is imported: `@khonsu/app/client`. */
   readonly name: string;
   readonly file: string;
 }
@@ -27,13 +27,19 @@ interface Manifest {
 /** The embedded store comes first, followed by the packages that extend it. */
 const ORDER = ["core", "storage-level", "threads", "node", "transport-connect", "cluster", "files"];
 
-/** These only connect the packages of this project. So does `core/tables`, but public types refer to it. */
+/** Like the entry points named `internal`, these only connect the packages of this project. */
 const INTERNAL = [
   "@khonsu/core/apache-arrow",
+  "@khonsu/core/errors",
+  "@khonsu/core/isolation",
   "@khonsu/core/platform",
   "@khonsu/core/replication",
+  "@khonsu/core/tables",
+  "@khonsu/core/transactions",
+  "@khonsu/core/values",
   "@khonsu/cluster/time-format",
   "@khonsu/cluster/wire",
+  "@khonsu/testkit/transaction-suite",
 ];
 
 export function publishedPackages(root: string): readonly PublishedPackage[] {
@@ -50,7 +56,7 @@ export function publishedPackages(root: string): readonly PublishedPackage[] {
       const entryPoints = Object.entries(exports)
         .map(([path, file]) => [path, typeof file === "string" ? file : file.default] as const)
         .filter(([, file]) => file.endsWith(".ts"))
-        .filter(([path]) => path !== "./internal" && !INTERNAL.includes(`${name}${path.slice(1)}`))
+        .filter(([path]) => !path.startsWith("./internal") && !INTERNAL.includes(`${name}${path.slice(1)}`))
         .map(([path, file]) => ({ name: `${name}${path.slice(1)}`, file: resolve(folder, file) }));
       return [{ name, description, entryPoints }];
     })

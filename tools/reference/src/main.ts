@@ -10,6 +10,7 @@ import { Application, type DocumentationEntryPoint, OptionDefaults } from "typed
 import { publishedPackages } from "./entry-points.ts";
 import { writeLandingPage } from "./landing-page.ts";
 import { missingTypes } from "./missing-types.ts";
+import { hideOpaqueTypes } from "./opaque-types.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const output = join(root, "reference");
@@ -52,6 +53,7 @@ const app = await Application.bootstrap({
 const entryPoints = app.getEntryPoints()?.map(named);
 const project = entryPoints && app.converter.convert(entryPoints);
 if (project === undefined) process.exit(1);
+hideOpaqueTypes(project);
 app.validate(project);
 for (const { file, mentionedBy, name } of missingTypes(project))
   app.logger.warn(`${file}: ${name} is not exported, but ${mentionedBy} mentions it`);

@@ -3,8 +3,9 @@
 import { styleText } from "node:util";
 import type { CommitTimestamp, KeySelection } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
+import { toJson } from "@khonsu/files/internal/values";
 import { printable } from "@khonsu/files/table";
-import { rowsOf, toJson } from "@khonsu/files/values";
+import { rowsOf } from "@khonsu/files/values";
 import type { StoreClient, WatchEvent } from "./store-client.ts";
 
 export interface ChangeLineOptions {

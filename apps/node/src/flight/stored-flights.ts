@@ -7,7 +7,7 @@ import { type RecordBatch, Table } from "@khonsu/core/apache-arrow";
 import { holdsText } from "@khonsu/core/internal";
 import { internalsOf, layoutOf, orEmpty, type TableSummary } from "@khonsu/core/tables";
 import { assertSchemaFits } from "@khonsu/core/values";
-import { checkingText } from "@khonsu/files/values";
+import { checkingText } from "@khonsu/files/internal/values";
 import {
   type Descriptor,
   type Flight,

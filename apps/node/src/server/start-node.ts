@@ -19,7 +19,7 @@ export interface StartNodeOptions {
    * names. Default: none.
    */
   readonly onOwned?: (() => Promise<void>) | undefined;
-  /** The peer protocol versions that this node supports, for upgrade tests. Default: all supported ones. */
+  /** The peer protocol versions that this node supports, for upgrade tests. Default: all. @internal */
   readonly peerProtocol?: ProtocolRange;
 }
 

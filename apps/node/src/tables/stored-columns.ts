@@ -2,7 +2,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { internalsOf, type TableSummary } from "@khonsu/core/tables";
-import { withDefaultsOf } from "@khonsu/files/values";
+import { withDefaultsOf } from "@khonsu/files/internal/values";
 
 export type StoredTable = Pick<TableSummary, "schema" | "definition">;
 

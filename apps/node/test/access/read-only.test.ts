@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { BEFORE_ANY } from "@khonsu/core";
+import { BEFORE_ANY } from "@khonsu/core/internal";
 import { connectCluster } from "@khonsu/transport-connect";
 import { connectCluster as connectFromPage } from "@khonsu/transport-connect/browser";
 import { tableFromArrays } from "apache-arrow";

@@ -10,7 +10,7 @@ import { decodeBatches, encodeBatches } from "@khonsu/core/values";
 import { FileError, readBatches, readFiles, writeBatches } from "@khonsu/files";
 import { wholeInput } from "@khonsu/files/internal";
 import { FlightError } from "@khonsu/flight";
-import { buildData, describeRows, Random, randomModels, TYPE_CASES } from "@khonsu/testkit/values";
+import { buildData, describeRows, Random, randomModels, TYPE_CASES } from "@khonsu/testkit/internal";
 import { ThreadsError } from "@khonsu/threads";
 import { TransportError } from "@khonsu/transport-connect";
 import { DataType, RecordBatch, Table, tableFromIPC } from "apache-arrow";

@@ -1,5 +1,5 @@
 /** The seeded programs of the model test. */
-import type { Random } from "@khonsu/testkit/values";
+import type { Random } from "@khonsu/testkit/internal";
 
 /**
  * `declared` has a definition with indexes and one of `KEYS`. `plain` is used by `id`, and has none until

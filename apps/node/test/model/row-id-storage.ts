@@ -2,14 +2,9 @@
  * A storage as a user could write it: it keeps each row under its row id, learns of changes only from the
  * mutations, and loads a `RowTable` of its own, with another chunk size than the engine's.
  */
-import {
-  BEFORE_ANY,
-  type CommitTimestamp,
-  type RowsCommitRecord,
-  type RowsMutation,
-  type Storage,
-  type StoredEntry,
-} from "@khonsu/core";
+
+import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "@khonsu/core";
+import { BEFORE_ANY } from "@khonsu/core/internal";
 import { concatWidening, emptyBatch, type RowTable } from "@khonsu/core/values";
 import type { RecordBatch, Schema } from "apache-arrow";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { OpenTransaction, TransactionContext } from "@khonsu/core";
 import { sql } from "@khonsu/sql";
-import { Random } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/internal";
 import { Field, Int32, Schema } from "apache-arrow";
 import { keysOf } from "../../../../packages/testkit/src/transaction-suite/steps.ts";
 import { layoutFaults } from "../../../../packages/testkit/src/transaction-suite/tables/shops.ts";

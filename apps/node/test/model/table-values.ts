@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { isKhonsuError, optional, type RowType, rowType } from "@khonsu/core";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { describeRows, TableGenerator, TYPE_CASES } from "@khonsu/testkit/values";
+import { describeRows, TYPE_CASES } from "@khonsu/testkit/internal";
+import { TableGenerator } from "@khonsu/testkit/values";
 import { type Data, Field, Int32, type RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { KEYS, type KeyKind, type Row, type TableName, textOf, type WholeRow } from "./program.ts";
 

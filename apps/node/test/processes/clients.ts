@@ -4,7 +4,8 @@
  */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import type { MicroOp, Operation, OperationStatus } from "@khonsu/testkit/history";
-import { executeStep, type Prng } from "@khonsu/testkit/simulator";
+import { executeStep } from "@khonsu/testkit/internal";
+import type { Prng } from "@khonsu/testkit/simulator";
 import type { AbstractTransaction, TransactionReport } from "@khonsu/testkit/workloads";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 

@@ -4,8 +4,9 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { KeyMap } from "@khonsu/cluster/internal";
-import { checkBankTotal, checkTransactions } from "@khonsu/testkit/checkers";
+import { checkTransactions } from "@khonsu/testkit/checkers";
 import type { Operation } from "@khonsu/testkit/history";
+import { checkBankTotal } from "@khonsu/testkit/internal";
 import { Prng } from "@khonsu/testkit/simulator";
 import { Workload } from "@khonsu/testkit/workloads";
 import { type ClusterClient, connectCluster } from "@khonsu/transport-connect";

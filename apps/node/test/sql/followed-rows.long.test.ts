@@ -2,7 +2,8 @@
  * The engine's copy of a table follows the rows that change, in an embedded store and on a cluster (SQ-7).
  */
 import type { TransactionContext } from "@khonsu/core";
-import { batchOf, parseSchema, rowsOf } from "@khonsu/files/values";
+import { batchOf } from "@khonsu/files/internal/values";
+import { parseSchema, rowsOf } from "@khonsu/files/values";
 import { howMany } from "@khonsu/properties/how-many";
 import type { SqlCall } from "@khonsu/sql";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";

@@ -6,7 +6,7 @@ import { backup, backupFrames, restore as restoreCluster, verifyBackup } from "@
 import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, rowType } from "@khonsu/core";
 import { internalsOf, partitionKey, partitionNameOf } from "@khonsu/core/tables";
-import { writeFile } from "@khonsu/files";
+import { writeFile } from "@khonsu/files/internal";
 import { Int32, tableFromArrays } from "apache-arrow";
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/cluster-client.ts";

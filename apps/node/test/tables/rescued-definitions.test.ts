@@ -5,7 +5,7 @@ import { backupFrames, restore as restoreCluster } from "@khonsu/cluster";
 import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, type TableOptions, type TransactionContext } from "@khonsu/core";
 import { internalsOf, partitionNameOf, SQL_DEFAULT } from "@khonsu/core/tables";
-import { writeFile } from "@khonsu/files";
+import { writeFile } from "@khonsu/files/internal";
 import { type DataType, Field, Float64, Int32, List, Schema, Utf8 } from "apache-arrow";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/cluster-client.ts";

@@ -11,9 +11,9 @@ import {
   type CoordinatorEffect,
   PacedCoordinator,
   type PaceOptions,
-  paceOptions,
   type TransactionId,
 } from "@khonsu/2pc";
+import { paceOptions } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import { EarliestTimer } from "@khonsu/core/internal";
 import type { CommitCoordinator, CommitResult } from "../ports/shard-access.ts";

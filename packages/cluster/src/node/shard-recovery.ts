@@ -2,7 +2,9 @@
  * Finds the transactions that a shard's leader has to finish. One may stay prepared for long while another of
  * its participants builds an index (TB-13, UP-11), and recovery would abort it.
  */
-import { DEFAULT_RECOVERY_DELAY_TICKS, Recovery, type Rescue } from "@khonsu/2pc";
+
+import { Recovery, type Rescue } from "@khonsu/2pc";
+import { DEFAULT_RECOVERY_DELAY_TICKS } from "@khonsu/2pc/internal";
 import type { ShardLog } from "../replica/shard-log.ts";
 import type { Prepared, ShardStateMachine } from "../shard/state-machine.ts";
 import { graceMs } from "../shard/uploads/payloads.ts";

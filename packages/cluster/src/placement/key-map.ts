@@ -6,7 +6,8 @@
  */
 import type { KeyRange } from "@khonsu/core/isolation";
 import { PARTITION_PREFIX, partitionNameOf } from "@khonsu/core/tables";
-import { ShardMap, TOKEN_COUNT } from "@khonsu/hash-ring";
+import { ShardMap } from "@khonsu/hash-ring";
+import { TOKEN_COUNT } from "@khonsu/hash-ring/internal";
 import { epochIn, type KeyMigration, type Span } from "./key-layout.ts";
 import type { KeyPlacement } from "./placement.ts";
 import { SpanTable } from "./span-table.ts";

@@ -1,5 +1,5 @@
 /** Finds the owner of a hash after key migrations (`placement/key-layout.ts`). */
-import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import { TOKEN_COUNT } from "@khonsu/hash-ring/internal";
 import type { KeyLayout, KeyMigration, Span } from "./key-layout.ts";
 
 export class SpanTable {

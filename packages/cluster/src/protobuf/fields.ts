@@ -3,9 +3,8 @@
  * tools/codec-generator generates those from `proto/khonsu`. They reject all that they do not know (WIRE-11).
  */
 
-import { KEY_LENGTH_MAX } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { pooledCopy } from "@khonsu/core/internal";
+import { KEY_LENGTH_MAX, pooledCopy } from "@khonsu/core/internal";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
 import { type Codec, NO_ITEMS } from "./codec.ts";
 import { WireReader } from "./wire-reader.ts";

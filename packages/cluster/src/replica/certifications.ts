@@ -9,7 +9,8 @@
  * migration of its keys to complete.
  */
 
-import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds, TransactionMap } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import type { ClaimRequest } from "../ports/claim-request.ts";
 import type { Consensus } from "../ports/consensus.ts";

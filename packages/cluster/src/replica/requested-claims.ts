@@ -3,7 +3,9 @@
  * refuses the writers of what the attempt is expected to use, and these send their commits again afterwards.
  * Like those of `claims.ts`, the claims exist only in the leader's memory, and certification ignores them.
  */
-import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../ports/claim-request.ts";

@@ -10,7 +10,7 @@ import { type Rows, toBatch } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { encodeList } from "../../../core/test/row-changes.ts";
-import { Random } from "../../../testkit/src/values/index.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
 import { merge, put, range, TableLog, writeOf } from "../../test/table-log.ts";
 import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { TransactionId } from "@khonsu/2pc";
-import { compareTransactionIds } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc/internal";
 import type { KhonsuError } from "@khonsu/core";
 import { decideConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";

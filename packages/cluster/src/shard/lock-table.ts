@@ -7,7 +7,9 @@
  * the lowest id is named, because a replica that started from a checkpoint does not know the order in which
  * they arrived.
  */
-import { compareTransactionIds, type TransactionId, TransactionMap } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds, TransactionMap } from "@khonsu/2pc/internal";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import { violated } from "../errors.ts";
 import type { IndexRead, LockFootprint, RowFootprint } from "./footprint.ts";

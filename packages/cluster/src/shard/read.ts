@@ -4,7 +4,8 @@
  * below it writes the data that is read.
  */
 
-import { compareTransactionIds, formatTransactionId, type TransactionId } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds, formatTransactionId } from "@khonsu/2pc/internal";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import { isHiddenFrom, isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";

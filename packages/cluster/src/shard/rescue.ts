@@ -2,7 +2,8 @@
  * Reads a shard whose prepared transactions cannot be decided, because it or their home has lost its majority
  * (TX-47). The reader names their outcomes. They apply to its read alone, and the state does not change.
  */
-import { type TransactionId, TransactionMap } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { TransactionMap } from "@khonsu/2pc/internal";
 import { type CommitTimestamp, contains, type KeyRange } from "@khonsu/core/isolation";
 import type { Install } from "./certify.ts";
 import type { ShardStateMachine } from "./state-machine.ts";

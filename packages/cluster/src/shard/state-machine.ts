@@ -6,16 +6,14 @@
  */
 import {
   type Change,
-  compareTransactionIds,
-  formatTransactionId,
   OutcomeTable,
   type Packing,
   type Status,
   type TableSnapshot,
   type TransactionId,
-  TransactionMap,
   type Vote,
 } from "@khonsu/2pc";
+import { compareTransactionIds, formatTransactionId, TransactionMap } from "@khonsu/2pc/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { finish, type Steps } from "@khonsu/core/tables";
 import { ClusterError, violated } from "../errors.ts";

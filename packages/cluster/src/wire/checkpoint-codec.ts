@@ -4,7 +4,7 @@
  * as the rows that were appended to the previous version, and a table changed by key as the rows that were
  * changed.
  */
-import { formatTransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import { encode } from "../protobuf/fields.ts";
 import { toFrames } from "../protobuf/frames.ts";
 import { WireWriter } from "../protobuf/wire-writer.ts";

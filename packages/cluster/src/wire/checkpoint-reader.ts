@@ -1,5 +1,7 @@
 /** Reads the records of a checkpoint, and checks that all are present and in order. */
-import { compareTransactionIds, type Entry } from "@khonsu/2pc";
+
+import type { Entry } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc/internal";
 import { ClusterError } from "../errors.ts";
 import { ByteQueue } from "../protobuf/byte-queue.ts";
 import { decode } from "../protobuf/fields.ts";

@@ -5,7 +5,7 @@
  *
  * With 32 bits it detects faults and accidents. It does not resist deliberate collisions.
  */
-import { formatTransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import { xxHash32 } from "@khonsu/core/values";
 import { encode } from "../protobuf/fields.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";

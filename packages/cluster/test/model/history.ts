@@ -3,7 +3,7 @@
  * faults. At the end the faults stop and all transactions are finished.
  */
 
-import { formatTransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import type { IsolationLevel } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import type { CommitTimestamp } from "@khonsu/core/isolation";

@@ -2,7 +2,9 @@
  * The reads of the model's clients, from leaders and followers. The home shard of a prepared transaction may
  * respond late (TX-18 to TX-24).
  */
-import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { standsAt } from "../../src/session/first-reads.ts";
 import { type ReadRequest, type ReadResult, readAt, readNewest } from "../../src/shard/read.ts";

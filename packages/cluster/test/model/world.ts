@@ -4,7 +4,9 @@
  * messages. Both replicas remove old versions at random moments and restart from checkpoints. They must still
  * give the same responses.
  */
-import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { Command } from "../../src/shard/command.ts";
 import { type Applied, ShardStateMachine, type ShardStatus } from "../../src/shard/state-machine.ts";

@@ -3,7 +3,9 @@
  * It restarts from a checkpoint after each entry, and removes old versions as early as possible. Its
  * responses and its state hash must equal those of the first replica at every index.
  */
-import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import type { ShardStatus } from "../../src/index.ts";

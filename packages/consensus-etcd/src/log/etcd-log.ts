@@ -88,6 +88,7 @@ export class EtcdLog implements Consensus {
    * Opens a replica, and applies everything that was decided before.
    *
    * @throws EtcdError `KHONSU_ETCD_LOG_MISSING`, `KHONSU_LOG_DIVERGED`, and those of `Etcd`
+   * @internal
    */
   static async open(options: EtcdLogOptions): Promise<EtcdLog> {
     const { etcd, group, how, keys, limits, runtime } = options;

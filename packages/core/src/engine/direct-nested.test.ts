@@ -2,7 +2,10 @@
 import { howMany } from "@khonsu/properties/how-many";
 import { Field, Float32, Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { buildSliced, Random, randomModels, randomType } from "../../../testkit/src/values/index.ts";
+import { buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { randomType } from "../../../testkit/src/values/types.ts";
 import { list, optional, rowType, struct, vector } from "../index.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { bindingOf } from "./cell-binding.ts";

@@ -3,21 +3,13 @@
  * `transaction-manager.ts`, which certifies a commit and installs its writes.
  *
  * The exports are for stores that have their own rules for commits, such as a shard of a cluster: ranges of
- * keys, timestamps, and the versions of each key.
+ * keys, timestamps, and the versions of each key. They may change in any release.
  */
 
 export { LargeMap } from "./large-map.ts";
 export type { KeyCursor } from "./ordered-keys.ts";
 export { contains, type KeyRange, prefixRange } from "./predicate.ts";
-export {
-  anyRowOf,
-  describeName,
-  indexNamesOf,
-  isName,
-  nameOfRow,
-  namesOf,
-  type RowKey,
-} from "./row-names.ts";
+export { anyRowOf, indexNamesOf, nameOfRow } from "./row-names.ts";
 export { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "./timestamp.ts";
-export { type RowCommits, Version, VersionChain } from "./version-chain.ts";
-export { MemoryVersionStore, type VersionStore } from "./version-store.ts";
+export { Version, VersionChain } from "./version-chain.ts";
+export { MemoryVersionStore } from "./version-store.ts";

@@ -28,7 +28,7 @@ export interface LoadOptions extends WriteOptions {
    * replaces the definition. Default: "write".
    */
   readonly mode?: "write" | "append" | "upsert" | "replace" | undefined;
-  /** With "replace": the stored form of a definition, for the tools of this project. Default: none. */
+  /** With "replace": the stored form of a definition. Default: none. @internal */
   readonly definition?: TableDefinition | undefined;
   /** With "replace": the rules are verified only at the end of the restore (TB-27). @internal */
   readonly isRestore?: boolean | undefined;
@@ -72,6 +72,7 @@ export interface StagedRows {
 }
 
 export interface UploadingStore {
+  /** @internal */
   upload?(
     key: string,
     batches: AsyncIterable<RecordBatch>,

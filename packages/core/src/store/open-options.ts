@@ -32,7 +32,7 @@ export interface OpenOptions {
   readonly onLoadProgress?: ((progress: LoadProgress) => void) | undefined;
   /** The clock, timers and random numbers. Default: those of the platform. */
   readonly runtime?: Runtime | undefined;
-  /** Where the versions of keys are kept. Default: in memory. */
+  /** Where the versions of keys are kept. Default: in memory. @internal */
   readonly versionStore?: VersionStore<StoredValue> | undefined;
 }
 

@@ -25,7 +25,10 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { buildData, Random, randomModels, rowsOf, TYPE_CASES } from "../../../testkit/src/values/index.ts";
+import { buildData } from "../../../testkit/src/values/build-data.ts";
+import { randomModels, rowsOf } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";

@@ -1,6 +1,6 @@
 /** Makes a batch of given columns, and turns the columns of a batch into plain rows. */
 import { type Data, Field, makeData, RecordBatch, Schema, Struct } from "apache-arrow";
-import { rowsOf } from "../../../testkit/src/values/index.ts";
+import { rowsOf } from "../../../testkit/src/values/models.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 
 /** A batch with columns named `c0`, `c1`, …, all nullable, checked as the store would. */

@@ -21,7 +21,9 @@ import {
   Utf8,
 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { buildData, Random, TYPE_CASES } from "../../../testkit/src/values/index.ts";
+import { buildData } from "../../../testkit/src/values/build-data.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { checkType } from "../../src/arrow/checks/check-type.ts";
 import { RowCodec } from "../../src/row-codec/row-codec.ts";

@@ -5,16 +5,10 @@ import type { DataType, RecordBatch } from "apache-arrow";
 import * as arrow from "apache-arrow";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildData,
-  buildSliced,
-  NESTED_TYPES,
-  Random,
-  randomModels,
-  randomType,
-  SCALAR_TYPES,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildData, buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { NESTED_TYPES, randomType, SCALAR_TYPES, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { batchOfColumns, columnsOf } from "./batches.ts";

@@ -20,7 +20,8 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { buildSliced, Random } from "../../../testkit/src/values/index.ts";
+import { buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
 import { toRecordBatch } from "../../src/arrow/batch-input.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";

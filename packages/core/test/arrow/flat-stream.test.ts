@@ -12,14 +12,10 @@ import {
 } from "apache-arrow";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildData,
-  buildSliced,
-  Random,
-  randomModels,
-  SCALAR_TYPES,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildData, buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { SCALAR_TYPES, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { checkBatch } from "../../src/arrow/checks/check-batch.ts";
 import { layoutOf } from "../../src/arrow/layout.ts";
 import { xxHash32 } from "../../src/ipc/checksum.ts";

@@ -7,13 +7,10 @@ import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, RecordBatchFileWriter, RecordBatchStreamWriter } from "apache-arrow";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildData,
-  Random,
-  randomModels,
-  randomType,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildData } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { randomType, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { decodeForeign } from "../../src/ipc/foreign-ipc.ts";

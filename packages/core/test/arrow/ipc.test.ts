@@ -4,14 +4,10 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Data, Null, RecordBatchStreamWriter, tableFromArrays, tableFromIPC } from "apache-arrow";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildData,
-  buildSliced,
-  Random,
-  randomModels,
-  randomType,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildData, buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { randomType, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { concatBatches } from "../../src/arrow/concat.ts";
 import { isKhonsuError } from "../../src/errors.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";

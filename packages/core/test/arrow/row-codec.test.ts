@@ -26,13 +26,10 @@ import {
 } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import {
-  buildData,
-  buildSliced,
-  Random,
-  randomModels,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildData, buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { layoutOf } from "../../src/arrow/layout.ts";
 import { isKhonsuError, Khonsu, RowCodec } from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";

@@ -15,13 +15,10 @@ import {
 } from "apache-arrow";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  buildSliced,
-  Random,
-  randomModels,
-  randomType,
-  TYPE_CASES,
-} from "../../../testkit/src/values/index.ts";
+import { buildSliced } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { randomType, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { isKeyType, type KeyValue, keyReader } from "../../src/arrow/key-value.ts";
 import { RowCodec } from "../../src/index.ts";
 import { Rows } from "../../src/values/rows.ts";

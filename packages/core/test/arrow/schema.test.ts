@@ -15,7 +15,7 @@ import {
   Utf8,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { TYPE_CASES } from "../../../testkit/src/values/index.ts";
+import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { assertSchemaFits } from "../../src/arrow/schema.ts";
 import { schemasMatch } from "./schemas-match.ts";
 

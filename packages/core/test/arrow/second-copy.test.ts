@@ -2,10 +2,14 @@
 import { secondCopy } from "@khonsu/properties/second-copy";
 import * as arrow from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { buildData, Random, randomModels, TYPE_CASES } from "../../../testkit/src/values/index.ts";
+import { buildData } from "../../../testkit/src/values/build-data.ts";
+import { randomModels } from "../../../testkit/src/values/models.ts";
+import { Random } from "../../../testkit/src/values/random.ts";
+import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { makeBatch } from "../../src/arrow/make-batch.ts";
 import * as core from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
+import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { writeStream } from "../../src/ipc/stream-writer.ts";
 import { ownRowType } from "../../src/row-codec/own-row-type.ts";
 import { RowType, type SomeRowType } from "../../src/row-codec/row-type.ts";
@@ -34,7 +38,7 @@ describe.each(TYPE_CASES)("$name of another copy", ({ make }) => {
 
   test("is ready for this copy's writer after batchForIpc and after concatBatches", () => {
     const written = (batch: arrow.RecordBatch) =>
-      arrow.tableFromIPC(arrow.tableToIPC(new arrow.Table(core.batchForIpc(batch)))).batches;
+      arrow.tableFromIPC(arrow.tableToIPC(new arrow.Table(batchForIpc(batch)))).batches;
     expect(written(theirs).flatMap(tuplesOf)).toEqual(tuplesOf(ours));
     const combined = core.concatBatches([theirs, theirs]);
     expect(combined.schema.fields[0]!.type).toBeInstanceOf(arrow.DataType);
@@ -64,7 +68,7 @@ describe("a row type of another copy", () => {
     const theirs = other.core.rowType({ from: category, to: category }, { key: "from" });
     const row = { from: "ash", to: "elm" };
     expect(ownRowType(theirs as never).rows(theirs.toBatch([row]))).toEqual([row]);
-    expect(tuplesOf(core.batchForIpc(theirs.toBatch([row])))).toEqual([["ash", "elm"]]);
+    expect(tuplesOf(batchForIpc(theirs.toBatch([row])))).toEqual([["ash", "elm"]]);
   });
 
   test("is told from its columns, which are refused", async () => {

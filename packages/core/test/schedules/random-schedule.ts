@@ -1,5 +1,5 @@
 /** The order in which concurrent transactions begin, take their steps and commit. */
-import type { Random } from "../../../testkit/src/values/index.ts";
+import type { Random } from "../../../testkit/src/values/random.ts";
 
 /** Transactions are numbered from 0 as they begin. */
 export function* randomSchedule(

@@ -3,7 +3,7 @@
  * on the real store.
  */
 import { Int32, type RecordBatch } from "apache-arrow";
-import type { Random } from "../../../testkit/src/values/index.ts";
+import type { Random } from "../../../testkit/src/values/random.ts";
 import { Khonsu, rowType, type Transaction, type TransactionOptions } from "../../src/index.ts";
 import { valuesIn } from "../batches.ts";
 import { cell } from "./on-store.ts";

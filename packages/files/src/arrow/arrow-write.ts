@@ -3,7 +3,6 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { zstdCompressSync } from "node:zlib";
-import { batchForIpc } from "@khonsu/core";
 import {
   CompressionType,
   type DataType,
@@ -13,6 +12,7 @@ import {
   type RecordBatchWriter,
   DataType as Types,
 } from "@khonsu/core/apache-arrow";
+import { batchForIpc } from "@khonsu/core/internal";
 import { concatWidening, retypeBatch } from "@khonsu/core/values";
 import { compressLz4 } from "./lz4-frame.ts";
 

@@ -3,10 +3,9 @@
  * module joins their column chunks and writes the footer.
  */
 
-import { batchForIpc } from "@khonsu/core";
 import { type Data, type Dictionary, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
-import { RowStore } from "@khonsu/core/internal";
+import { batchForIpc, RowStore } from "@khonsu/core/internal";
 import { concatWidening } from "@khonsu/core/values";
 import { arrowWriter } from "../arrow/arrow-write.ts";
 import { FileError } from "../file-error.ts";

@@ -1,6 +1,7 @@
 /** Converts the rows of a batch to plain objects. */
-import { batchForIpc } from "@khonsu/core";
+
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { batchForIpc } from "@khonsu/core/internal";
 import type { PlainRow } from "./build-batch.ts";
 import { type Reader, readerOf } from "./read-value.ts";
 

@@ -2,7 +2,7 @@
  * Turns batches into Arrow IPC messages whose buffers are views of the batches. apache-arrow's writer lays
  * them out; here its messages are collected instead of being copied into a stream.
  */
-import { batchForIpc } from "@khonsu/core";
+
 import {
   type Data,
   Field,
@@ -13,6 +13,7 @@ import {
   Schema,
   Struct,
 } from "@khonsu/core/apache-arrow";
+import { batchForIpc } from "@khonsu/core/internal";
 import {
   assertSchemaFits,
   emptyBatch,

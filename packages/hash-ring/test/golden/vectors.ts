@@ -2,14 +2,9 @@
  * Computes the results that `vectors.json` records. They cover every function that decides where data is
  * placed.
  */
-import {
-  HashRing,
-  placeShards,
-  planMovement,
-  preferenceList,
-  ShardMap,
-  tokenOfShard,
-} from "../../src/index.ts";
+import { HashRing, placeShards, planMovement, ShardMap } from "../../src/index.ts";
+import { preferenceList } from "../../src/preference-list.ts";
+import { tokenOfShard } from "../../src/shard.ts";
 
 const KEYS = ["", "a", "account/alice", "account/bob", "ledger/2026-11", "ключ/1", "x".repeat(100)];
 

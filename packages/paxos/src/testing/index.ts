@@ -5,13 +5,3 @@ export {
   acceptorStorageSuite,
 } from "./acceptor-storage-suite.ts";
 export { MemoryDisk } from "./memory-storage.ts";
-export {
-  ballotOf,
-  checkpointDataAt,
-  chunksOf,
-  commandAt,
-  membershipAt,
-  noOpAt,
-  randomStream,
-  type StreamStep,
-} from "./record-stream.ts";

@@ -4,7 +4,7 @@ import { type Data, DataType, Field, type RecordBatch, Schema } from "@khonsu/co
 import { uncheckedBatch } from "@khonsu/core/internal";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
-import { fitRows } from "@khonsu/files/values";
+import { fitRows } from "@khonsu/files/internal/values";
 import { SqlError } from "../sql-error.ts";
 import { quotedName } from "../values/quote.ts";
 

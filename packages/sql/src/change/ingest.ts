@@ -3,7 +3,7 @@ import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { emptyBatchOf, internalsOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
-import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/values";
+import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/internal/values";
 import { columnsAt, fitted } from "../batches/fitted.ts";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";

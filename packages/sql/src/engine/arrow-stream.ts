@@ -1,6 +1,7 @@
 /** Schemas and rows as Arrow streams, on both sides of the process boundary. */
-import { batchForIpc } from "@khonsu/core";
+
 import { type RecordBatch, type Schema, type Table, tableFromIPC } from "@khonsu/core/apache-arrow";
+import { batchForIpc } from "@khonsu/core/internal";
 import {
   nameFields,
   readFlatStream,

@@ -2,7 +2,7 @@
 
 import { type Data, Field, type RecordBatch, Schema, Utf8 } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { buildColumn, columnReaders, toText } from "@khonsu/files/values";
+import { buildColumn, columnReaders, toText } from "@khonsu/files/internal/values";
 import { type Column, isHeldAsNanos } from "./columns.ts";
 
 /** Rows are loaded in pieces of about this size. */

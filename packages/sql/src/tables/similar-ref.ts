@@ -1,5 +1,5 @@
 /** Finds a table whose name is written in another case, or with or without the schema `public`. */
-import { editDistance } from "@khonsu/files/values";
+import { editDistance } from "@khonsu/files/internal/values";
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "./listing.ts";
 import { counterpartOf, type TableRef } from "./names.ts";

@@ -1,5 +1,5 @@
 /** Results in a form that can be compared. */
-import { columnReaders, toJson } from "@khonsu/files/values";
+import { columnReaders, toJson } from "@khonsu/files/internal/values";
 import type { RecordBatch } from "apache-arrow";
 
 /** The rows as sorted lines. Whole numbers are equal whatever their width. */

@@ -1,6 +1,7 @@
 /** Generates tables, as Arrow batches for Khonsu and as statements for plain DuckDB. */
-import { batchForIpc } from "@khonsu/core";
-import { batchOf, parseSchema } from "@khonsu/files/values";
+import { batchForIpc } from "@khonsu/core/internal";
+import { batchOf } from "@khonsu/files/internal/values";
+import { parseSchema } from "@khonsu/files/values";
 import {
   type DataType,
   Field,

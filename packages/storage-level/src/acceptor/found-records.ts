@@ -2,7 +2,8 @@
  * The records of each group that the check at open has read, kept until the group is recovered or removed.
  * They lack the commands and the checkpoint data, which together may be several times as large as the state.
  */
-import { type DurableRecord, type Slot, withoutCommand } from "@khonsu/paxos";
+import type { DurableRecord, Slot } from "@khonsu/paxos";
+import { withoutCommand } from "@khonsu/paxos/internal";
 import type { LevelDatabase } from "../database.ts";
 import { type FoundPiece, foundPiece } from "./checkpoint-pieces.ts";
 import { openWhole } from "./envelope.ts";

@@ -1,21 +1,18 @@
 // Runs the checkers that the command requests, and combines their results into one verdict for every model.
 import {
   type Anomaly,
-  type CheckResult,
-  checkAtomicView,
-  checkBankTotal,
   checkLinearizable,
-  checkLongFork,
-  checkMonotonicReads,
-  checkMonotonicWrites,
-  checkReadYourWrites,
   checkTransactions,
-  checkWritesFollowReads,
   type LinearizabilityFailure,
   type Model,
-  modelNamed,
-  proscribedBy,
 } from "../checkers/index.ts";
+import { checkBankTotal } from "../checkers/invariants/bank.ts";
+import { checkLongFork } from "../checkers/invariants/long-fork.ts";
+import { checkAtomicView } from "../checkers/sessions/atomic-view.ts";
+import { checkMonotonicWrites, checkWritesFollowReads } from "../checkers/sessions/others-reads.ts";
+import { checkMonotonicReads, checkReadYourWrites } from "../checkers/sessions/own-reads.ts";
+import { modelNamed, proscribedBy } from "../checkers/transactions/models.ts";
+import type { CheckResult } from "../checkers/violation.ts";
 import type { History, Value } from "../history/index.ts";
 
 /** A fault that can be reported and drawn. */

@@ -7,19 +7,12 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { Command, CommanderError, Option } from "commander";
-import { MODELS } from "../checkers/index.ts";
-import { drawAnomaly, drawLinearizabilityFailure } from "../drawing/index.ts";
-import {
-  FORMATS,
-  type Format,
-  type History,
-  HistoryError,
-  type Operation,
-  readHistory,
-  readHistoryFile,
-  type Value,
-  writeHistory,
-} from "../history/index.ts";
+import { MODELS } from "../checkers/transactions/models.ts";
+import { drawLinearizabilityFailure } from "../drawing/draw-linearizability.ts";
+import { drawAnomaly } from "../drawing/index.ts";
+import { HistoryError } from "../history/history-error.ts";
+import { FORMATS, type Format, readHistory, readHistoryFile, writeHistory } from "../history/history-file.ts";
+import type { History, Operation, Value } from "../history/index.ts";
 import { type Fault, judge, OTHER_MODELS, SMALL_CHECK_NAMES, type Verdict } from "./judge.ts";
 import { jsonReport, textReport } from "./report.ts";
 

@@ -1,3 +1,2 @@
 // Diagrams of the checkers' findings.
 export { type Drawable, drawAnomaly } from "./draw-anomaly.ts";
-export { drawLinearizabilityFailure } from "./draw-linearizability.ts";

@@ -5,11 +5,4 @@ export {
   type TransactionReport,
   type TransactionRunner,
 } from "./record.ts";
-export {
-  type AbstractTransaction,
-  KEY_PREFIX,
-  type StepKind,
-  Workload,
-  type WorkloadOptions,
-} from "./workload.ts";
-export { Zipf } from "./zipf.ts";
+export { type AbstractTransaction, type StepKind, Workload, type WorkloadOptions } from "./workload.ts";

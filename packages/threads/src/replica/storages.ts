@@ -2,16 +2,10 @@
  * Durability across threads (TH-12). The opener writes every commit to the real storage, and publishes its
  * progress. For the other members, writing a commit means waiting until the opener has written it.
  */
-import {
-  BEFORE_ANY,
-  type CommitRecord,
-  type ErrorCode,
-  KhonsuError,
-  type Storage,
-  type StoredEntry,
-} from "@khonsu/core";
+
+import { type CommitRecord, type ErrorCode, KhonsuError, type Storage, type StoredEntry } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/internal";
+import { BEFORE_ANY, RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/internal";
 import { StorageFailure } from "@khonsu/core/replication";
 import { sharedBatch } from "../codec/batches.ts";
 import { Control, type SharedMemory } from "../log/shared-memory.ts";

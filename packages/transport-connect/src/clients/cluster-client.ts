@@ -2,7 +2,9 @@
  * A cluster client. It offers the same sessions as a node, over connections that fail over to another node
  * when one is lost.
  */
-import { formatTransactionId, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId } from "@khonsu/2pc/internal";
 import {
   ClusterSession,
   type ClusterTransaction,

@@ -4,7 +4,8 @@
  * one.
  */
 import { create } from "@bufbuild/protobuf";
-import { formatTransactionId, parseTransactionId, type TransactionId } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId, parseTransactionId } from "@khonsu/2pc/internal";
 import { ClusterError, type ClusterErrorCode } from "@khonsu/cluster";
 import type { ConflictDetail, ConflictKind } from "@khonsu/core";
 import {

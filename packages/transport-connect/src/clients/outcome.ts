@@ -2,7 +2,8 @@
  * Looks up a transaction's outcome by id, for a client that got no response to its commit. The result is one
  * of the three classes of `@khonsu/2pc`.
  */
-import { type OutcomeClass, outcomeClass, parseTransactionId, type TransactionId } from "@khonsu/2pc";
+import { type OutcomeClass, outcomeClass, type TransactionId } from "@khonsu/2pc";
+import { parseTransactionId } from "@khonsu/2pc/internal";
 import { ClusterError, type CommitCoordinator, type KeyPlacement } from "@khonsu/cluster";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 

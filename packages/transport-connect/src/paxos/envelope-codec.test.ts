@@ -3,7 +3,8 @@
  * gives the same bytes. Damaged or random bytes are rejected with the right code, or give a valid message.
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { type Entry, isIntact, type ReplicaId, type Slot } from "@khonsu/paxos";
+import type { Entry, ReplicaId, Slot } from "@khonsu/paxos";
+import { isIntact } from "@khonsu/paxos/internal";
 import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

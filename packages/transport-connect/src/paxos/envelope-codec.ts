@@ -20,16 +20,8 @@ import {
   uints,
   WireWriter,
 } from "@khonsu/cluster/wire";
-import type {
-  Checkpoint,
-  Envelope,
-  HeartbeatState,
-  Message,
-  MessageKind,
-  MessageOf,
-  ProposalId,
-  RefusalCode,
-} from "@khonsu/paxos";
+import type { Checkpoint, Envelope, HeartbeatState, Message, ProposalId, RefusalCode } from "@khonsu/paxos";
+import type { MessageKind, MessageOf } from "@khonsu/paxos/internal";
 import { malformed, readerOf } from "../wire/malformed.ts";
 import { ballot } from "./ballot-codec.ts";
 import { acceptedEntry, configuration, entries, proposals } from "./entry-codec.ts";

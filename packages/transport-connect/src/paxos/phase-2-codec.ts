@@ -4,7 +4,8 @@
  */
 
 import { type Codec, writeNested } from "@khonsu/cluster/wire";
-import type { Ballot, Entry, MessageOf, Slot } from "@khonsu/paxos";
+import type { Ballot, Entry, Slot } from "@khonsu/paxos";
+import type { MessageOf } from "@khonsu/paxos/internal";
 import { malformed } from "../wire/malformed.ts";
 import { ballotCodec } from "./ballot-codec.ts";
 import { entry, writeEntries } from "./entry-codec.ts";

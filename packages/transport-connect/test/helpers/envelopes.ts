@@ -8,13 +8,12 @@ import type {
   Envelope,
   HeartbeatState,
   Message,
-  MessageKind,
-  MessageOf,
   Proposal,
   RefusalCode,
   ReplicaId,
   Slot,
 } from "@khonsu/paxos";
+import type { MessageKind, MessageOf } from "@khonsu/paxos/internal";
 import { entryChecksum } from "@khonsu/paxos/internal";
 import * as fc from "fast-check";
 

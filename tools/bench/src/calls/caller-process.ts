@@ -1,8 +1,8 @@
 /** The callers of the suite `calls`, in a process of their own, as pgbench is. */
 import { setTimeout } from "node:timers/promises";
 import { type ConnectedApp, connectApp } from "@khonsu/app/client";
+import { Zipf } from "@khonsu/testkit/internal";
 import { Prng } from "@khonsu/testkit/simulator";
-import { Zipf } from "@khonsu/testkit/workloads";
 import { replyToParent } from "../child.ts";
 import type { TimedRun } from "../timed.ts";
 import { ACCOUNTS, OPENING_BALANCE } from "./accounts.ts";

@@ -4,8 +4,9 @@
  * Zipf distribution with an exponent of 0.99, scattered over the key space. Workload D reads the records that
  * were inserted last.
  */
+
+import { Zipf } from "@khonsu/testkit/internal";
 import type { Prng } from "@khonsu/testkit/simulator";
-import { Zipf } from "@khonsu/testkit/workloads";
 import { type RecordOf, RecordType } from "./record-type.ts";
 import type { RecordStore, Records, RecordUnit, RecordWorkload } from "./records.ts";
 import { assertEqual, inTransactions } from "./workload.ts";

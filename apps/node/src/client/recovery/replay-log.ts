@@ -2,7 +2,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { LogApplication, ReplicaStart } from "@khonsu/cluster";
 import { systemRuntime } from "@khonsu/core";
-import { compareBallots, type Recovered, ZERO_BALLOT } from "@khonsu/paxos";
+import type { Recovered } from "@khonsu/paxos";
+import { compareBallots, ZERO_BALLOT } from "@khonsu/paxos/internal";
 import { CommandError } from "../../failure.ts";
 import { resolveConfig } from "../../node/config/load.ts";
 import { limitsOf } from "../../node/config/parts.ts";

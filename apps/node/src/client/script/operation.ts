@@ -1,7 +1,7 @@
 /** The operations that a script can contain. */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import type { RowsInput } from "@khonsu/files";
+import type { RowsInput } from "@khonsu/files/internal";
 
 export type Expectation =
   | { readonly kind: "absent" }

@@ -4,21 +4,22 @@
  */
 
 import { dirname, resolve } from "node:path";
-import { checkKey, isKhonsuError } from "@khonsu/core";
+import { isKhonsuError } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { codeOf, messageOf } from "@khonsu/core/errors";
+import { checkKey } from "@khonsu/core/internal";
 import { narrowed, widestSchema } from "@khonsu/core/values";
-import { FileError, type RowsInput } from "@khonsu/files";
-import { fileFailure, jsonRows, STANDARD, STDIN_NAME, wholeInput } from "@khonsu/files/internal";
+import { FileError } from "@khonsu/files";
 import {
-  fitRows,
-  type Json,
-  type Plain,
-  parseJson,
-  parseSchema,
-  plainNumber,
-  schemaText,
-} from "@khonsu/files/values";
+  fileFailure,
+  jsonRows,
+  type RowsInput,
+  STANDARD,
+  STDIN_NAME,
+  wholeInput,
+} from "@khonsu/files/internal";
+import { fitRows, type Json, parseJson, plainNumber } from "@khonsu/files/internal/values";
+import { type Plain, parseSchema, schemaText } from "@khonsu/files/values";
 import { readInput, readText } from "../../read-text.ts";
 import type { Expectation, Script, ScriptStep } from "./operation.ts";
 

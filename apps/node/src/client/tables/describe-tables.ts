@@ -11,7 +11,8 @@ import {
   SQL_DEFAULT,
   type TableSummary,
 } from "@khonsu/core/tables";
-import { batchOfRows, type PlainRow, parseSchema, typeText } from "@khonsu/files/values";
+import { typeText } from "@khonsu/files/internal/values";
+import { batchOfRows, type PlainRow, parseSchema } from "@khonsu/files/values";
 import type { ConsistencyFlags } from "../../flags/consistency-flags.ts";
 import { keyAbsent } from "../../tables/key-absent.ts";
 import { readingOptions } from "../reading-options.ts";

@@ -25,8 +25,9 @@ import {
   type LocationOf,
   matchNames,
 } from "@khonsu/files/internal";
+import { withCheckedText } from "@khonsu/files/internal/values";
 import { printable } from "@khonsu/files/printable";
-import { parseSchema, withCheckedText } from "@khonsu/files/values";
+import { parseSchema } from "@khonsu/files/values";
 import type { CascadeFlags, ConnectionFlags, InputFlags } from "../../flags/options.ts";
 import type { TableFlags } from "../../flags/table-flags.ts";
 import type { Phase, Progress } from "../../progress.ts";

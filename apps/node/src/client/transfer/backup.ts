@@ -21,7 +21,7 @@ import {
 import type { TransactionContext } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { isPartitionKey, partitionNameOf, tableOfKey } from "@khonsu/core/tables";
-import { writeFile } from "@khonsu/files";
+import { writeFile } from "@khonsu/files/internal";
 import { renameDurably } from "../../durable-file.ts";
 import type { Phase, Progress } from "../../progress.ts";
 import { requireAllShards, restoredJobsNotice } from "../manage-jobs.ts";

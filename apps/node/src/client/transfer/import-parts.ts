@@ -6,7 +6,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import { codeOf, messageOf } from "@khonsu/core/errors";
 import { FileError } from "@khonsu/files";
-import { fitRows } from "@khonsu/files/values";
+import { fitRows } from "@khonsu/files/internal/values";
 import { CommandError } from "../../failure.ts";
 import type { StoreClient } from "../store-client.ts";
 import type { CascadeGuard } from "../tables/cascade-guard.ts";

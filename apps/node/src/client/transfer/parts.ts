@@ -7,7 +7,7 @@ import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { concatWidening, gatherRows } from "@khonsu/core/values";
 import { FileError } from "@khonsu/files";
 import { matchNames } from "@khonsu/files/internal";
-import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/values";
+import { columnReaders, toText, withoutRowNumbers } from "@khonsu/files/internal/values";
 import type { LocatedRows } from "../tables/refused-rows.ts";
 
 /** Every part has `rows` rows, except for the last one. */

@@ -1,6 +1,7 @@
 /** Imports the rows of files, or a directory that `khonsu export --split` created. */
-import { checkKey } from "@khonsu/core";
+
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
+import { checkKey } from "@khonsu/core/internal";
 import { FileError } from "@khonsu/files";
 import {
   type ListedFile,

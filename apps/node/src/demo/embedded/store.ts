@@ -5,7 +5,6 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
-  BEFORE_ANY,
   type CommitRecord,
   type CommitTimestamp,
   Khonsu,
@@ -13,6 +12,7 @@ import {
   type Storage,
   type StoredEntry,
 } from "@khonsu/core";
+import { BEFORE_ANY } from "@khonsu/core/internal";
 import { LevelStorage } from "@khonsu/storage-level";
 import { CommandError } from "../../failure.ts";
 

@@ -1,5 +1,5 @@
 /** Finds the correct name for a misspelt one. */
-import { editDistance } from "@khonsu/files/values";
+import { editDistance } from "@khonsu/files/internal/values";
 
 /** Up to this many changed letters count as a typing error. With more, it is another name. */
 const EDITS_MAX = 2;

@@ -1,7 +1,9 @@
 /** The tables and their rows as the status page shows them. Values are text, as from `khonsu get`. */
-import { checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
+
+import { KhonsuError, type TransactionContext } from "@khonsu/core";
 import { Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { messageOf } from "@khonsu/core/errors";
+import { checkKey } from "@khonsu/core/internal";
 import {
   type BatchTable,
   type IndexDefinition,
@@ -9,7 +11,7 @@ import {
   keyIndexOf,
   type TableMetadata,
 } from "@khonsu/core/tables";
-import { batchOf, columnReaders, toText, typeText } from "@khonsu/files/values";
+import { batchOf, columnReaders, toText, typeText } from "@khonsu/files/internal/values";
 import { keyAbsent } from "../../tables/key-absent.ts";
 
 export interface TablesView {

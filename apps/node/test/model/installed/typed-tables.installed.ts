@@ -1,5 +1,5 @@
 /** Calls an app with tables of every type on the installed command, and compares the results with maps. */
-import { Random, TYPE_CASES } from "@khonsu/testkit/values";
+import { Random, TYPE_CASES } from "@khonsu/testkit/internal";
 import { expect, test } from "vitest";
 import { VIOLATED } from "../sqlite-model.ts";
 import { InstalledNode } from "./installed-node.ts";

@@ -13,7 +13,7 @@ import {
   struct,
   vector,
 } from "@khonsu/core";
-import { buildData, Random, randomModels, TYPE_CASES } from "@khonsu/testkit/values";
+import { buildData, Random, randomModels, TYPE_CASES } from "@khonsu/testkit/internal";
 import { type DataType, Int32, makeData, RecordBatch, Utf8 } from "apache-arrow";
 import { olderType } from "./older-arrow.ts";
 

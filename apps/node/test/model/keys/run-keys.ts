@@ -6,7 +6,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { sql } from "@khonsu/sql";
-import { Random } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/internal";
 import { expect } from "vitest";
 import { Calls } from "../calls.ts";
 import { batchOfValues } from "../rules/steps.ts";

@@ -6,7 +6,7 @@ import type { AlterOptions, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
 import { defineTables } from "@khonsu/core/tables";
 import { sql } from "@khonsu/sql";
-import { Random } from "@khonsu/testkit/values";
+import { Random } from "@khonsu/testkit/internal";
 import { expect } from "vitest";
 import { layoutFaults } from "../../../../../packages/testkit/src/transaction-suite/tables/shops.ts";
 import { Calls } from "../calls.ts";

@@ -4,7 +4,7 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
-import type { Random } from "@khonsu/testkit/values";
+import type { Random } from "@khonsu/testkit/internal";
 import { Int32 } from "apache-arrow";
 import { KEYS } from "./steps.ts";
 

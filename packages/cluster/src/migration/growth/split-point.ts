@@ -1,7 +1,7 @@
 /** Finds the hash range that holds about half of a shard's data or requests, so that it can be split off. */
 
 import type { Steps } from "@khonsu/core/tables";
-import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import { TOKEN_COUNT } from "@khonsu/hash-ring/internal";
 import type { Span } from "../../placement/key-layout.ts";
 import type { KeyMap } from "../../placement/key-map.ts";
 import { isWithin } from "../../placement/span-table.ts";

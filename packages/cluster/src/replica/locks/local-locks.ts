@@ -1,5 +1,6 @@
 /** Lets a session in the process of a replica see a lock before it would have to wait for it (TX-72). */
-import { type TransactionId, TransactionMap } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { TransactionMap } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, nameOfRow } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";

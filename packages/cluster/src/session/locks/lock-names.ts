@@ -1,6 +1,6 @@
 /** The names under which advisory locks cover the keys, rows and ranges of a transaction. */
 
-import { KEY_LENGTH_MAX } from "@khonsu/core";
+import { KEY_LENGTH_MAX } from "@khonsu/core/internal";
 import type { KeyValue } from "@khonsu/core/values";
 import type { Footprint } from "../../ports/advisory-lock-request.ts";
 import { ADVISORY_LOCK_KEYS_MAX } from "../../ports/advisory-lock-request.ts";

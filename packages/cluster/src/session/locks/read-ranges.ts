@@ -3,8 +3,7 @@
  * other rows: the next job of a queue, or the highest id plus one. A lock on the rows of the last attempt
  * would exclude nobody, so they also lock names for the range (TX-33).
  */
-import { KEY_LENGTH_MAX } from "@khonsu/core";
-import { type Found, keyOf, type Table } from "@khonsu/core/internal";
+import { type Found, KEY_LENGTH_MAX, keyOf, type Table } from "@khonsu/core/internal";
 import { contains } from "@khonsu/core/isolation";
 import { type ClientRows, encodeQuery, type IndexQuery, type IndexRange } from "@khonsu/core/tables";
 import type { ScanPlan } from "@khonsu/core/transactions";

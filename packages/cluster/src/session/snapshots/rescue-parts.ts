@@ -3,7 +3,7 @@
  * migrations. A replica without a majority never catches up, so the layout alone does not tell.
  */
 import { type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
-import { TOKEN_COUNT } from "@khonsu/hash-ring";
+import { TOKEN_COUNT } from "@khonsu/hash-ring/internal";
 import type { KeyMigration, Span } from "../../placement/key-layout.ts";
 import type { KeyTable } from "../../placement/placement.ts";
 import { isWithin } from "../../placement/span-table.ts";

@@ -1,5 +1,5 @@
 /** TX-48: the commits of which a rescue shows only a part, or may do so. All others are whole or absent. */
-import { compareTransactionIds } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { PreparedSummary, SharedWith } from "../../ports/messages.ts";
 import type { AssumedOutcome } from "../../shard/rescue.ts";

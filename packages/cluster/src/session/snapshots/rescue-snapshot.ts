@@ -2,7 +2,8 @@
  * The snapshot of a rescue, used when the timestamps of TX-34 are below a GC threshold. It has the
  * newest state of every shard (TX-47), and a report of the commits that this splits (TX-48).
  */
-import { type TransactionId, TransactionMap } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { TransactionMap } from "@khonsu/2pc/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
 import type { KnownOutcome, PreparedSummary, RescueFacts } from "../../ports/messages.ts";

@@ -2,8 +2,8 @@
  * A shard evaluates no rule. It certifies that a writer has checked its rows under the table's definition,
  * and that what the writer read for that still holds (TB-19, TB-23).
  */
-import { isKhonsuError, type Partitioning } from "@khonsu/core";
-import { isSystemTable, memoize } from "@khonsu/core/internal";
+import { isKhonsuError } from "@khonsu/core";
+import { isSystemTable, memoize, type Partitioning } from "@khonsu/core/internal";
 import {
   decodeDefinition,
   decodeQuery,

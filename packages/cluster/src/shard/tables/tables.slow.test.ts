@@ -13,7 +13,9 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
-import { describeRows, Random, TableGenerator } from "../../../../testkit/src/values/index.ts";
+import { TableGenerator } from "../../../../testkit/src/values/index.ts";
+import { Random } from "../../../../testkit/src/values/random.ts";
+import { describeRows } from "../../../../testkit/src/values/read-models.ts";
 import {
   change,
   cities,

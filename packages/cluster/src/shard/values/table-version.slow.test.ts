@@ -11,7 +11,7 @@ import { howMany } from "@khonsu/properties/how-many";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { encodeList } from "../../../../core/test/row-changes.ts";
-import { Random } from "../../../../testkit/src/values/index.ts";
+import { Random } from "../../../../testkit/src/values/random.ts";
 import { merge, put, range, restored, TableLog, verdictOf } from "../../../test/table-log.ts";
 import { toPieces } from "../../migration/pieces.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "../../wire/checkpoint-codec.ts";

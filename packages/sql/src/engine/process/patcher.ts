@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import duckdb, { type Connection, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Data, DataType, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { uncheckedBatch } from "@khonsu/core/internal";
-import { columnReaders } from "@khonsu/files/values";
+import { columnReaders } from "@khonsu/files/internal/values";
 import { interimValue, mayEqualOthers } from "../../values/equal-values.ts";
 import { converted } from "../../values/scalar.ts";
 import { scalarAt } from "../../values/scalar-column.ts";

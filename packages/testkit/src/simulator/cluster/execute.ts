@@ -4,7 +4,7 @@
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { type IsolationLevel, isKhonsuError } from "@khonsu/core";
 import type { MicroOp, OperationStatus } from "../../history/index.ts";
-import { KEY_PREFIX } from "../../workloads/index.ts";
+import { KEY_PREFIX } from "../../workloads/workload.ts";
 import { executeStep, PLAIN_VALUES, type StepValues } from "../core/execute.ts";
 import { ensure } from "../failure.ts";
 import { executeRowStep } from "./row-steps.ts";

@@ -6,7 +6,7 @@ import { DIRECTORY_GROUP, type ShardStateMachine, ShardValue, stateHash } from "
 import { isKhonsuError } from "@khonsu/core";
 import { DataType } from "@khonsu/core/apache-arrow";
 import { toBatch } from "@khonsu/core/values";
-import { describeRows } from "../../values/index.ts";
+import { describeRows } from "../../values/read-models.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";
 import type { TestCluster } from "./test-cluster.ts";

@@ -3,13 +3,9 @@
 // their own models, and must see all writes that were acknowledged before the transaction began. Stale reads
 // see each transaction atomically, and are monotonic.
 
-import {
-  checkAtomicView,
-  checkMonotonicReads,
-  checkReadYourWrites,
-  checkTransactions,
-  type Model,
-} from "../../checkers/index.ts";
+import { checkTransactions, type Model } from "../../checkers/index.ts";
+import { checkAtomicView } from "../../checkers/sessions/atomic-view.ts";
+import { checkMonotonicReads, checkReadYourWrites } from "../../checkers/sessions/own-reads.ts";
 import type { History, Operation, Value } from "../../history/index.ts";
 import { ensure } from "../failure.ts";
 import { checkRivals } from "./dropped-writes.ts";

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { optional, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
 import { Binary, Int32, Int64, Utf8 } from "@khonsu/core/apache-arrow";
 import type { Key, MicroOp, Observed } from "../../history/index.ts";
-import { KEY_PREFIX } from "../../workloads/index.ts";
+import { KEY_PREFIX } from "../../workloads/workload.ts";
 import { ensure } from "../failure.ts";
 
 /** Tables of several shards, so that transactions prepare different rows of one table at the same time. */

@@ -20,7 +20,8 @@ import {
   type Retention,
 } from "@khonsu/cluster";
 import { DIRECTORY_GROUP, type Directory, type ShardLog } from "@khonsu/cluster/internal";
-import { bootstrapConfiguration, type Envelope, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
+import { type Envelope, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
+import { bootstrapConfiguration } from "@khonsu/paxos/internal";
 import type { DiskBatch } from "../disk.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { Network, type NetworkQuality, type NodeName } from "../network.ts";

@@ -2,7 +2,8 @@
 // It contains no checks and no faults. Those are in `checks/`, in `operator.ts`, which changes the
 // membership, and in the fault injector.
 
-import { type Configuration, compareBallots, type Envelope, replicaId, ZERO_BALLOT } from "@khonsu/paxos";
+import { type Configuration, type Envelope, replicaId } from "@khonsu/paxos";
+import { compareBallots, ZERO_BALLOT } from "@khonsu/paxos/internal";
 import type { Operation } from "../../history/index.ts";
 import { Disk, type DiskBatch } from "../disk.ts";
 import { FaultAtlas } from "../fault-atlas.ts";

@@ -1,15 +1,8 @@
 // Formats the inputs and effects of replicas as short trace lines, with the details that help to find a
 // protocol bug.
 
-import {
-  type Ballot,
-  type Effect,
-  type Entry,
-  formatBallot,
-  formatReplica,
-  type Input,
-  type Message,
-} from "@khonsu/paxos";
+import type { Ballot, Effect, Entry, Input, Message } from "@khonsu/paxos";
+import { formatBallot, formatReplica } from "@khonsu/paxos/internal";
 
 export function describeInput(input: Input): string {
   switch (input.kind) {

@@ -1,4 +1,5 @@
-import { type Ballot, type Entry, type Envelope, type Message, replicaId, slot } from "@khonsu/paxos";
+import { type Ballot, type Entry, type Envelope, type Message, replicaId } from "@khonsu/paxos";
+import { slot } from "@khonsu/paxos/internal";
 import { describe, expect, test } from "vitest";
 import { Prng } from "../prng.ts";
 import { LateCopies } from "./late-copies.ts";

@@ -3,8 +3,9 @@
 // leader while its receiver learns another entry for that slot. A datagram network can do this, but it would
 // rarely happen by chance.
 
-import type { Envelope, Message, MessageOf } from "@khonsu/paxos";
-import { compareBallots } from "@khonsu/paxos";
+import type { Envelope, Message } from "@khonsu/paxos";
+import type { MessageOf } from "@khonsu/paxos/internal";
+import { compareBallots } from "@khonsu/paxos/internal";
 import type { Prng } from "../prng.ts";
 
 /** How many messages of one kind to one receiver are remembered. */

@@ -2,7 +2,8 @@
 // the result of `recover` for a prefix of the written records, with at least all that were reported as
 // durable.
 
-import { type Ballot, type DurableRecord, type Entry, recover, replicaId, slot } from "@khonsu/paxos";
+import { type Ballot, type DurableRecord, type Entry, recover, replicaId } from "@khonsu/paxos";
+import { slot } from "@khonsu/paxos/internal";
 import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";

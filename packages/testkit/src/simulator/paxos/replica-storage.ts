@@ -14,9 +14,8 @@ import {
   type Recovered,
   recover,
   type StoredRecord,
-  ZERO_BALLOT,
 } from "@khonsu/paxos";
-import { crc32c } from "@khonsu/paxos/internal";
+import { crc32c, ZERO_BALLOT } from "@khonsu/paxos/internal";
 import type { Disk, DiskError, DiskOperation } from "../disk.ts";
 import { framesOf, type RecordFrame, recordOf, type StoredFrame, slotOf } from "./stored-frame.ts";
 

@@ -7,7 +7,8 @@
 import { type ClusterNode, ClusterSession } from "@khonsu/cluster";
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { OperationStatus } from "../../../history/index.ts";
-import { COLUMN_KINDS, type GeneratedRow, TableGenerator } from "../../../values/index.ts";
+import { type GeneratedRow, TableGenerator } from "../../../values/index.ts";
+import { COLUMN_KINDS } from "../../../values/table-generator.ts";
 import { ensure, SimulationFailure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
 import { UNKNOWN_OUTCOMES } from "../execute.ts";

@@ -3,7 +3,8 @@
 // Checks on durable records: `promise-went-down`, `accept-below-promise`. Checks on messages:
 // `ballot-not-durable`, `promise-not-durable`, `promise-hides-entry`, `accepted-not-durable`.
 
-import type { Ballot, DurableRecord, Entry, Envelope, MessageOf } from "@khonsu/paxos";
+import type { Ballot, DurableRecord, Entry, Envelope } from "@khonsu/paxos";
+import type { MessageOf } from "@khonsu/paxos/internal";
 import { ensure } from "../../failure.ts";
 import { type AcceptorView, compare, newAcceptorView, noteDurable } from "./acceptor-view.ts";
 import type { ChosenLog } from "./chosen-log.ts";

@@ -10,8 +10,8 @@ import {
   replicaId,
   type Slot,
   type Status,
-  ZERO_BALLOT,
 } from "@khonsu/paxos";
+import { ZERO_BALLOT } from "@khonsu/paxos/internal";
 import { describe, expect, test } from "vitest";
 import { AcceptorCheck } from "./acceptor-check.ts";
 import { ChosenLog } from "./chosen-log.ts";
