@@ -7,9 +7,9 @@
 import { howMany } from "@khonsu/properties/how-many";
 import { expect, test } from "vitest";
 import { HashRing, placeShards } from "../src/index.ts";
-import { ownedTokens, rangeMovements } from "../src/token-range.ts";
 import { equalNodes } from "./arbitraries.ts";
 import { loads, replicasMoved } from "./loads.ts";
+import { ownedTokens, rangeMovements } from "./token-range.ts";
 
 const RING_SIZES = [2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 20, 24, 32, 40, 48, 64, 96, 128];
 const SHARD_COUNTS = [64, 100, 256, 1024, 4096].slice(0, howMany(3, 5));

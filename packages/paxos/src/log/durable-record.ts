@@ -70,5 +70,3 @@ export type DurableRecord =
   | { readonly kind: "checkpoint"; readonly checkpoint: Checkpoint; readonly trimmed: Slot }
   /** The storage may delete the entries up to `slot`. */
   | { readonly kind: "trimmed"; readonly slot: Slot };
-
-export type DurableRecordKind = DurableRecord["kind"];

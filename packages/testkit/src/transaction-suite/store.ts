@@ -1,7 +1,5 @@
 /** A store as the suite uses it: the common interface of an embedded store and a session of a cluster. */
-import type { Store, TransactionOptions, TransactOptions } from "@khonsu/core";
-
-export type SuiteBeginOptions = TransactionOptions;
+import type { Store, TransactOptions } from "@khonsu/core";
 
 export type SuiteTransactOptions = TransactOptions;
 

@@ -4,9 +4,9 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { nodes, token } from "../test/arbitraries.ts";
-import { HashRing } from "./hash-ring.ts";
-import type { RingNode } from "./ring-node.ts";
+import { HashRing } from "../src/hash-ring.ts";
+import type { RingNode } from "../src/ring-node.ts";
+import { nodes, token } from "./arbitraries.ts";
 import { ownedTokens, rangeMovements, tokenRanges } from "./token-range.ts";
 
 const ringOf = (some: readonly RingNode[]) => new HashRing(some, { virtualNodes: 8 });

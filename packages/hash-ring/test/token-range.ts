@@ -1,10 +1,10 @@
 /**
- * The ranges of tokens that each node owns, and the ranges that change their owner between two rings. A
- * cluster moves shards and not ranges; see `movement.ts`.
+ * The ranges of tokens that each node owns, and the ranges that change their owner between two rings. Tests
+ * measure the balance and stability of the ring with them. A cluster moves shards and not ranges.
  */
-import { TOKEN_COUNT, type Token } from "./hash.ts";
-import type { HashRing } from "./hash-ring.ts";
-import type { NodeId } from "./ring-node.ts";
+import { TOKEN_COUNT, type Token } from "../src/hash.ts";
+import type { HashRing } from "../src/hash-ring.ts";
+import type { NodeId } from "../src/ring-node.ts";
 
 /** The tokens from `start` to `end`, inclusive. No range wraps around the end of the ring. */
 export interface TokenRange {
