@@ -292,7 +292,7 @@ export interface ShardTransaction {
    * @internal
    */
   readonly takesDefaults?: boolean | undefined;
-  /** TB-34, from `DECLARED_KEYS_VERSION` on: no write may meet or leave a working key. @internal */
+  /** TB-34, from `DECLARED_KEYS_VERSION` on: no write may lose or create a working key. @internal */
   readonly declaresKeys?: boolean | undefined;
 }
 

@@ -1,8 +1,9 @@
 /** TB-34: what becomes of the working keys that releases before 0.6.0 have left in a cluster. */
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
+import { internalsOf, RANGES } from "@khonsu/core/tables";
 import { Int32, RecordBatch, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
+import { partitionKey } from "../../../core/src/partition-key.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { ClusterSession } from "../../src/session/cluster-session.ts";
 import { LATEST_VERSION, ROWS_VERSION } from "../../src/shard/feature-versions.ts";
@@ -10,6 +11,11 @@ import { LATEST_VERSION, ROWS_VERSION } from "../../src/shard/feature-versions.t
 type Body = (tx: TransactionContext) => unknown;
 
 const Item = rowType({ sku: new Utf8(), id: new Int32(), note: optional(new Utf8()) }, { key: "sku" });
+
+const lamp = { sku: "lamp", id: 1, note: null };
+
+/** Khonsu keeps its own records of a partition, such as its jobs and ranges of sequences, under such keys. */
+const BESIDE_PARTITION = partitionKey({ table: RANGES, count: 4, number: 2, isCopy: false });
 
 function items(rows: readonly (readonly [sku: string | null, id: number])[]): RecordBatch {
   const column = (values: unknown[], type: Int32 | Utf8) => vectorFromArray(values, type).data[0]!;
@@ -44,6 +50,7 @@ function afterUpgrade(
     const before = cluster.node(1).session();
     await runtime.settle(before.transact((tx) => tx.write("items", rows)));
     await runtime.settle(before.transact((tx) => tx.table("items", Item).update("lamp", { note: "old" })));
+    await runtime.settle(before.transact((tx) => tx.table(BESIDE_PARTITION, Item).insert(lamp)));
     oldest = LATEST_VERSION;
     await runtime.settle(cluster.start(3));
     await cluster.until(() => cluster.isServing(3));
@@ -62,7 +69,7 @@ const skusOf = (session: ClusterSession) =>
   );
 const listedKeyOf = (session: ClusterSession) =>
   session.transact(async (tx) => {
-    const [table] = await internalsOf(tx).listTables!({ bytesMin: Number.POSITIVE_INFINITY });
+    const [table] = await internalsOf(tx).listTables!({ key: "items", bytesMin: Number.POSITIVE_INFINITY });
     return table?.definition?.key;
   });
 
@@ -70,7 +77,6 @@ test.each<[string, Body]>([
   ["write", (tx) => tx.write("items", items([["lamp", 1]]))],
   ["large upsert", (tx) => tx.upsert("items", many)],
   ["append", (tx) => tx.append("items", items([["many", 9]]))],
-  ["change of a row", (tx) => tx.table("items", Item).update("lamp", { note: "new" })],
 ])("a working key becomes the primary key with the next %s", (_, write) =>
   afterUpgrade(items([["lamp", 1]]), async (session) => {
     await session.transact(write);
@@ -80,6 +86,26 @@ test.each<[string, Body]>([
     expect(description).toMatchObject({ key: ["sku"], isDeclared: true });
   }),
 );
+
+test("concurrent changes of rows by a working key all commit at the first attempt", () =>
+  afterUpgrade(items([["lamp", 1]]), async (session) => {
+    const [first, second] = [session.begin(), session.begin()];
+    await first.table("items", Item).update("lamp", { note: "new" });
+    await second.table("items", Item).insert({ sku: "desk", id: 1, note: null });
+    await first.commit();
+    await second.commit();
+    await session.transact((tx) => tx.write("items", items([["lamp", 1]])));
+    await session.transact((tx) => tx.upsert("items", items([["desk", 1]])));
+    expect(await skusOf(session)).toEqual(["desk", "lamp"]);
+  }));
+
+test("a system table beside a partition takes writes, and its working key becomes the primary key", () =>
+  afterUpgrade(items([["lamp", 1]]), async (session) => {
+    await session.transact((tx) => tx.table(BESIDE_PARTITION, Item).update("lamp", { note: "new" }));
+    await session.transact((tx) => tx.append(BESIDE_PARTITION, items([["desk", 2]])));
+    const description = await session.transact((tx) => tx.describeTable(BESIDE_PARTITION));
+    expect(description).toMatchObject({ key: ["sku"], isDeclared: true });
+  }));
 
 test("a list of tables, from which a backup takes the definitions, has the key before any write", () =>
   afterUpgrade(items([["lamp", 1]]), async (session) => {

@@ -1,6 +1,6 @@
 /**
- * The migration of a working key in a cluster, which the first write of a current client brings about
- * (TB-34). It is an ordinary transaction, so that the replicas need no rule for it.
+ * The migration of a working key in a cluster, which a current client brings about before its first write
+ * that could lose that key (TB-34). It is an ordinary transaction, so that the replicas need no rule for it.
  */
 import type { TransactionContext } from "@khonsu/core";
 import { columnsOfKey, internalsOf, ownKeyOf } from "@khonsu/core/tables";

@@ -1,6 +1,7 @@
 /** What follows a commit that did not take effect: another request, or an error. */
 import type { TransactionId } from "@khonsu/2pc";
 import type { WriteConflict } from "@khonsu/core";
+import { isSystemTable } from "@khonsu/core/internal";
 import { constraintViolated, decodeQuery, ownKeyOf, tableOfKey } from "@khonsu/core/tables";
 import { callResolver } from "@khonsu/core/transactions";
 import { toBatch } from "@khonsu/core/values";
@@ -125,7 +126,8 @@ async function otherRules(
   key: string,
   transactionId: TransactionId,
 ): Promise<ClusterError> {
-  const name = tableOfKey(key);
+  // A system table beside a partition is a table of its own, and has no marker under its name.
+  const name = isSystemTable(key) ? key : tableOfKey(key);
   let table = await tx.tables.learnDefinition(name);
   if (table.definition === undefined && ownKeyOf(table) !== undefined) {
     await tx.host.transact((own) => declareWorkingKey(own, name));

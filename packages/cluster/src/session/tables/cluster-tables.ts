@@ -181,8 +181,8 @@ export class ClusterTables implements TableStore, HandleStore {
     }
     if (this.declared(name) !== undefined) return false;
     if (!hasOnlyKey) return true;
-    // TB-34: a working key is declared once the shard refuses the write. Unlike a declaration within this
-    // transaction, that fetches no rows.
+    // TB-34: a working key serves changes of rows as it is. Declaring it within this transaction would fetch
+    // all rows, and conflict with every other writer.
     if (ownKeyOf(tables.known(name)) === keyColumn && write?.ownsDefinition !== true) return false;
     return this.#operation.awaited("version", () => tables.keepsDefinitions(name));
   }

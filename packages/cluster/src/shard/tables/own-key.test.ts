@@ -50,7 +50,8 @@ test.each([
 
 test.each([
   ["a put", put(logins({ b: 1 }))],
-  ["a change of rows", byRow({ b: 1 })],
+  ["a change of rows by another key", byRow({ b: 1 }, "fail", "id")],
+  ["an upsert without a key column", byDefault({ b: 1 })],
   ["a merge", mergedByDefault({ b: 1 })],
 ])("TB-34: %s of a table with a working key is refused only if it is marked", (_, operation) => {
   const log = logAfter(byRow({ a: 7 }), LATEST_VERSION);

@@ -6,7 +6,8 @@
  * Those clients and their log entries keep their verdicts. A current client marks its transactions with
  * `declaresKeys`, and the shard refuses a marked write in two cases:
  *
- * - The table has a working key. The client turns it into a primary key, and runs the transaction again.
+ * - The table has a working key, which the write could lose or break. The client turns it into a primary key,
+ *   and runs the transaction again. Changes of single rows by that key are safe, and are not refused.
  * - The write would leave a working key. The client remembered the table as declared, but it was dropped.
  */
 import { memoize } from "@khonsu/core/internal";
@@ -38,7 +39,10 @@ function needsDeclaration({ definition, operation }: Write, table: ShardValue | 
   if (operation.kind === "delete" || operation.kind === "ensure") return false;
   const hasWorkingKey = ownKeyOf(table) !== undefined;
   if (operation.kind === "put") return hasWorkingKey;
-  if (operation.kind === "rows") return hasWorkingKey || !isInferredKey(operation.keyColumn);
+  if (operation.kind === "rows") {
+    if (!hasWorkingKey) return !isInferredKey(operation.keyColumn);
+    return operation.keyColumn !== table!.keyColumn || operation.isDefaultKey === true;
+  }
   const { steps } = operation;
   if (steps[0]?.change !== undefined) return false;
   const first = steps.find(({ change, keyColumn }) => (change ?? keyColumn) !== undefined);
