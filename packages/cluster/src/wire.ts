@@ -1,55 +1,29 @@
 /**
- * `@khonsu/cluster/wire`: the encoding of messages, in protobuf's format.
+ * `@khonsu/cluster/wire`: the encoding of messages, in protobuf's format, for Khonsu's other packages.
  *
- * `protobuf/codec.ts` describes a message once for both directions, on top of a writer and a reader. The
- * cluster's own codecs are generated from `proto/khonsu` into the `gen/` of the folder that uses them, and
- * call the functions in its `hooks/`.
+ * Codecs are generated from `proto/khonsu` into the `gen/` of the folder that uses them. They call the
+ * functions of `protobuf/fields.ts`, and those in the `hooks/` beside them.
  */
 
 export { varintSize, writeVarint } from "@khonsu/core/internal";
 export { ByteQueue } from "./protobuf/byte-queue.ts";
 export {
   append,
-  bool,
-  bytes,
   type Codec,
-  checked,
-  constant,
-  empty,
-  enumeration,
-  type Field,
-  type Fields,
-  fixed32,
-  fixed64,
-  fixed64s,
-  list,
-  mapped,
+  encode,
+  type Mutable,
+  NO_BYTES,
   NO_ITEMS,
-  nested,
-  oneOf,
-  optional,
-  presentBytes,
-  presentString,
-  presentUint,
-  record,
-  repeated,
-  required,
-  single,
-  string,
-  type Tagged,
-  uint,
-  uint32,
-  uint32s,
-  uints,
-  union,
+  once,
+  readEnum,
+  readFixed64s,
+  readUint32s,
+  readUints,
+  writeEnum,
+  writeFixed64s,
   writeNested,
+  writePacked,
   writeWithRows,
-} from "./protobuf/codec.ts";
-export { type OnMalformed, WireReader } from "./protobuf/wire-reader.ts";
-export {
-  FIXED32,
-  FIXED64,
-  LENGTH_DELIMITED,
-  VARINT,
-  WireWriter,
-} from "./protobuf/wire-writer.ts";
+} from "./protobuf/fields.ts";
+export { WireReader } from "./protobuf/wire-reader.ts";
+export { FIXED32, LENGTH_DELIMITED, WireWriter } from "./protobuf/wire-writer.ts";

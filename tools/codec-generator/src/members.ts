@@ -1,5 +1,6 @@
 /** The code for one property of a message: a single field, a list, or a `oneof`. */
 import { type DescField, type DescOneof, ScalarType } from "@bufbuild/protobuf";
+import { isClientProtocol } from "./areas.ts";
 import type { FieldOptions, Schema } from "./schema.ts";
 import { valueCodeOf } from "./values.ts";
 
@@ -53,6 +54,13 @@ function singleCodeOf(field: DescField, options: FieldOptions): Shape {
   return shape(optional, { read: `(${read}) || undefined`, write: (v) => `if (${v}) ${write(v)}` });
 }
 
+/** The functions for a packed list, by the type of its items. */
+const PACKED: Partial<Record<ScalarType, { readonly read: string; readonly write: string }>> = {
+  [ScalarType.UINT32]: { read: "readUint32s", write: "writePacked" },
+  [ScalarType.UINT64]: { read: "readUints", write: "writePacked" },
+  [ScalarType.FIXED64]: { read: "readFixed64s", write: "writeFixed64s" },
+};
+
 function listCodeOf(field: DescField & { fieldKind: "list" }, options: FieldOptions): Shape {
   const { number } = field;
   const item = valueCodeOf(field, options);
@@ -62,8 +70,8 @@ function listCodeOf(field: DescField & { fieldKind: "list" }, options: FieldOpti
   const code: FieldCode = field.packed
     ? {
         number,
-        read: `wire.${field.scalar === ScalarType.UINT32 ? "readUint32s" : "readUints"}(reader, ${before})`,
-        write: (list) => `wire.writePacked(writer, ${number}, ${orEmpty(list)});`,
+        read: `wire.${PACKED[field.scalar!]!.read}(reader, ${before})`,
+        write: (list) => `wire.${PACKED[field.scalar!]!.write}(writer, ${number}, ${orEmpty(list)});`,
       }
     : {
         number,
@@ -92,7 +100,7 @@ function oneofCodeOf(schema: Schema, oneof: DescOneof): MemberCode {
     name: oneof.localName,
     type: cases.map(({ type }) => type).join(" | "),
     initial: undefined,
-    presence: "required",
+    presence: isClientProtocol(oneof.parent.file) ? "nullable" : "required",
     isList: false,
     fields: cases,
     checks: [],
@@ -105,7 +113,8 @@ function caseCodeOf(schema: Schema, field: DescField): FieldCode & { readonly ty
   const kinds = schema.kindsOf(field);
   const property = schema.propertyOf(field);
   const write = (union: string) => {
-    const isSelected = kinds.map((kind) => `${union}.kind === "${kind}"`).join(" || ");
+    const kindOfValue = isClientProtocol(field.parent.file) ? `${union}?.kind` : `${union}.kind`;
+    const isSelected = kinds.map((kind) => `${kindOfValue} === "${kind}"`).join(" || ");
     return `if (${isSelected}) ${value.write(property === undefined ? union : `${union}.${property}`)}`;
   };
   const kind = `kind: "${kinds[0]}"`;

@@ -1,5 +1,6 @@
 /** The type and the codec of one message, as lines of code. */
 import type { DescMessage } from "@bufbuild/protobuf";
+import { isClientProtocol } from "./areas.ts";
 import { type MemberCode, memberCodeOf } from "./members.ts";
 import type { Schema } from "./schema.ts";
 
@@ -38,7 +39,7 @@ export function messageCodeOf(schema: Schema, message: DescMessage): string[] {
     ...block(
       "read(reader) {",
       [
-        ...loopOf(name, members, (member) => (isUnion ? plain : `${plain}["${member}"]`)),
+        ...loopOf(message, members, (member) => (isUnion ? plain : `${plain}["${member}"]`)),
         ...(isUnion ? [`const value = $${members[0]!.name};`] : objectOf(plain, members, kind)),
         finish === undefined ? "return value;" : `return ${finish}(value);`,
       ],
@@ -58,8 +59,15 @@ function typeOf(start: string, members: readonly MemberCode[], isUnion: boolean,
   return block(`${start} = {`, properties, "};");
 }
 
-/** Reading is strict: an unknown field, a field that occurs twice and a missing field are errors (WIRE-11). */
-function loopOf(message: string, members: readonly MemberCode[], typeOf: (name: string) => string): string[] {
+/**
+ * Reading is strict: a field that occurs twice and a missing field are errors, and so is an unknown field
+ * outside the client protocol (WIRE-11).
+ */
+function loopOf(
+  { file, name: message }: DescMessage,
+  members: readonly MemberCode[],
+  typeOf: (name: string) => string,
+): string[] {
   const variables = members.map(({ name, initial }) =>
     initial === undefined
       ? `let $${name}: ${typeOf(name)} | undefined;`
@@ -69,7 +77,9 @@ function loopOf(message: string, members: readonly MemberCode[], typeOf: (name: 
     const once = isList ? "" : `seen = wire.once(reader, seen, ${1 << i}, "${message}.${name}"); `;
     return fields.map(({ number, read }) => `case ${number}: ${once}$${name} = ${read}; break;`);
   });
-  const unknown = `default: throw reader.unsupported(\`${message} has field \${field}\`);`;
+  const unknown = isClientProtocol(file)
+    ? "default: reader.skip();"
+    : `default: throw reader.unsupported(\`${message} has field \${field}\`);`;
   const missing = members
     .filter(({ presence }) => presence === "required")
     .map(({ name }) => `if ($${name} === undefined) throw reader.malformed("${message} has no ${name}");`);

@@ -1,5 +1,6 @@
 /** Reads the options of proto/khonsu/codec.proto, and decides which shape each message has as an object. */
 import {
+  type DescEnum,
   type DescField,
   type DescMessage,
   type DescOneof,
@@ -8,9 +9,10 @@ import {
   type Message,
   toJson,
 } from "@bufbuild/protobuf";
+import { isClientProtocol } from "./areas.ts";
 
 export interface FieldOptions {
-  readonly as?: "TEXT" | "KEY" | "BOUND" | "TIMESTAMP";
+  readonly as?: "TEXT" | "KEY" | "BOUND" | "TIMESTAMP" | "COPY";
   readonly absent?: "UNDEFINED" | "OMITTED";
   readonly required?: boolean;
   readonly nonEmpty?: boolean;
@@ -24,6 +26,11 @@ export interface FieldOptions {
 
 export type Hook = "CHECKED" | "MAPPED" | "MANUAL";
 
+/** The message that a field's codec reads. Undefined: the field is a scalar, or is read as its bytes. */
+export function messageOf({ message, parent }: DescField): DescMessage | undefined {
+  return isClientProtocol(parent.file) && message?.file !== parent.file ? undefined : message;
+}
+
 export class Schema {
   readonly #registry: FileRegistry;
   /** The fields that have each message as their type. */
@@ -36,17 +43,26 @@ export class Schema {
   }
 
   optionsOf(field: DescField): FieldOptions {
-    const extension = this.#registry.getExtension("khonsu.codec")!;
-    return toJson(
-      extension.message!,
-      getOption(field as never, extension as never) as Message,
-    ) as FieldOptions;
+    const options = this.#option(field, "codec") as Message | undefined;
+    return options === undefined
+      ? {}
+      : (toJson(this.#registry.getMessage(options.$typeName)!, options) as FieldOptions);
   }
 
   hookOf(message: DescMessage): Hook | undefined {
-    const extension = this.#registry.getExtension("khonsu.hook")!;
-    const number = getOption(message as never, extension as never) as number;
-    return number === 0 ? undefined : (extension.enum!.value[number]!.name as Hook);
+    const number = this.#option(message, "hook") as number | undefined;
+    return number ? (this.#registry.getEnum("khonsu.Hook")!.value[number]!.name as Hook) : undefined;
+  }
+
+  /** The option `value_prefix` of an enum; empty if it has none. */
+  prefixOf(descriptor: DescEnum): string {
+    return (this.#option(descriptor, "value_prefix") as string | undefined) ?? "";
+  }
+
+  /** The value of an option. Undefined: no file of this run imports codec.proto. */
+  #option(element: DescField | DescMessage | DescEnum, name: string): unknown {
+    const extension = this.#registry.getExtension(`khonsu.${name}`);
+    return extension && getOption(element as never, extension as never);
   }
 
   /** In the order of their numbers, in which they are written. */
@@ -61,7 +77,7 @@ export class Schema {
 
   /** The property that holds the value of a case. Undefined: the fields of its message are beside `kind`. */
   propertyOf(field: DescField): string | undefined {
-    return this.optionsOf(field).property ?? (field.message === undefined ? field.localName : undefined);
+    return this.optionsOf(field).property ?? (messageOf(field) === undefined ? field.localName : undefined);
   }
 
   /** The values of `kind` that select a case: those of its message, if that is a union itself. */

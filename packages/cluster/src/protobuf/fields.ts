@@ -6,12 +6,19 @@
 import { messageOf } from "@khonsu/core/errors";
 import { KEY_LENGTH_MAX, pooledCopy } from "@khonsu/core/internal";
 import { ClusterError, type ClusterErrorCode } from "../errors.ts";
-import { type Codec, NO_ITEMS } from "./codec.ts";
+import { NO_ITEMS } from "./lists.ts";
 import { WireReader } from "./wire-reader.ts";
 import { WireWriter } from "./wire-writer.ts";
 
 export type { CommitTimestamp } from "@khonsu/core/isolation";
-export { append, type Codec, NO_BYTES, NO_ITEMS, writeNested, writeWithRows } from "./codec.ts";
+export { append, NO_ITEMS } from "./lists.ts";
+
+export interface Codec<T> {
+  write(writer: WireWriter, value: T): void;
+  read(reader: WireReader): T;
+}
+
+export const NO_BYTES: Uint8Array = new Uint8Array();
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -115,6 +122,25 @@ export function once(reader: WireReader, seen: number, bit: number, what: string
   return seen | bit;
 }
 
+export function writeNested<T>(writer: WireWriter, number: number, codec: Codec<T>, value: T): void {
+  const start = writer.begin(number);
+  codec.write(writer, value);
+  writer.end(start);
+}
+
+/** The longest message whose length takes two bytes. */
+const WITH_ROWS_BYTES = 0x3fff;
+
+/**
+ * Like `writeNested`, for a message that usually has rows. They need not be moved to make room for its
+ * length.
+ */
+export function writeWithRows<T>(writer: WireWriter, number: number, codec: Codec<T>, value: T): void {
+  const start = writer.begin(number, WITH_ROWS_BYTES);
+  codec.write(writer, value);
+  writer.end(start, WITH_ROWS_BYTES);
+}
+
 /** @param values from number 1 on. 0 means no value in protobuf, and is left unused. */
 export function writeEnum<T>(writer: WireWriter, number: number, values: readonly T[], value: T): void {
   const position = values.indexOf(value);
@@ -136,6 +162,13 @@ export function writePacked(writer: WireWriter, number: number, values: readonly
   writer.end(start);
 }
 
+export function writeFixed64s(writer: WireWriter, number: number, values: readonly number[]): void {
+  if (values.length === 0) return;
+  const start = writer.begin(number);
+  for (const value of values) writer.fixed64Item(value);
+  writer.end(start);
+}
+
 /** Adds the items of a packed list to the list that is being read. */
 export function readUints<T extends number>(reader: WireReader, before: readonly T[]): readonly T[] {
   const items = before === NO_ITEMS ? [] : (before as T[]);
@@ -147,6 +180,13 @@ export function readUints<T extends number>(reader: WireReader, before: readonly
 export function readUint32s(reader: WireReader, before: readonly number[]): readonly number[] {
   const items = before === NO_ITEMS ? [] : (before as number[]);
   reader.uint32s(items);
+  return items;
+}
+
+/** Like `readUints`, for fixed 64-bit integers. */
+export function readFixed64s(reader: WireReader, before: readonly number[]): readonly number[] {
+  const items = before === NO_ITEMS ? [] : (before as number[]);
+  reader.fixed64s(items);
   return items;
 }
 

@@ -12,7 +12,7 @@ import type { TransactionId } from "@khonsu/2pc";
 import type { Runtime } from "@khonsu/core";
 import { contains, type KeyRange } from "@khonsu/core/isolation";
 import type { CommitRequest } from "../ports/messages.ts";
-import { NO_ITEMS } from "../protobuf/codec.ts";
+import { NO_ITEMS } from "../protobuf/lists.ts";
 import { estimatedUses, footprintOf, type LockFootprint } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import type { Refusal } from "../shard/refusal.ts";

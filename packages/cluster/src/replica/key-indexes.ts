@@ -17,7 +17,7 @@ import {
   tableBy,
 } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
-import { NO_ITEMS } from "../protobuf/codec.ts";
+import { NO_ITEMS } from "../protobuf/lists.ts";
 import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
 import type { KeyOperation, MergeStep, RowsRead, ShardTransaction, Write } from "../shard/transaction.ts";

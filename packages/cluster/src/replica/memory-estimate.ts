@@ -22,7 +22,7 @@ import {
   rowCount,
 } from "@khonsu/core/values";
 import type { MemoryEstimate } from "../ports/messages.ts";
-import { NO_ITEMS } from "../protobuf/codec.ts";
+import { NO_ITEMS } from "../protobuf/lists.ts";
 import { RowError } from "../shard/row-error.ts";
 import { listOf } from "../shard/rows-change.ts";
 import type { ShardStateMachine } from "../shard/state-machine.ts";

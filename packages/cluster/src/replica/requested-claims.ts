@@ -9,7 +9,7 @@ import { compareTransactionIds } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { CLAIM_MAX_MS, type ClaimRequest, holderOfClaim } from "../ports/claim-request.ts";
-import { NO_ITEMS } from "../protobuf/codec.ts";
+import { NO_ITEMS } from "../protobuf/lists.ts";
 import { footprintOf } from "../shard/footprint.ts";
 import { LockTable, type Obstacle } from "../shard/lock-table.ts";
 import { isLargeChange } from "../shard/tables/precomputed.ts";

@@ -9,7 +9,7 @@ import { RowList, type Steps } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { LogApplication } from "../ports/consensus.ts";
-import { NO_ITEMS } from "../protobuf/codec.ts";
+import { NO_ITEMS } from "../protobuf/lists.ts";
 import type { Install } from "../shard/certify.ts";
 import type { Command } from "../shard/command.ts";
 import { VALUE_FILES_VERSION } from "../shard/feature-versions.ts";

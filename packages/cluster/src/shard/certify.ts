@@ -11,7 +11,7 @@ import type { KhonsuError } from "@khonsu/core";
 import { decideConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import { finish, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
-import { append, NO_ITEMS } from "../protobuf/codec.ts";
+import { append, NO_ITEMS } from "../protobuf/lists.ts";
 import { GUARDS_VERSION, TABLES_VERSION, WIDENING_VERSION } from "./feature-versions.ts";
 import { footprintBeside } from "./footprint.ts";
 import type { LockTable, Obstacle } from "./lock-table.ts";

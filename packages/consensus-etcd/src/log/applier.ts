@@ -4,9 +4,10 @@
  * it assigns to commands are the same on every replica (ET-4).
  */
 import type { LogApplication } from "@khonsu/cluster";
-import { bytes, list, record, string, uint } from "@khonsu/cluster/wire";
+import { encode } from "@khonsu/cluster/wire";
 import { invariant } from "../errors.ts";
-import { decodeEntry, decodeWith, encodeWith, type LogEntry } from "./log-entry.ts";
+import { Remainder } from "./gen/log.ts";
+import { decodeEntry, decodeWith, type LogEntry } from "./log-entry.ts";
 
 /** An entry that was applied: its number, and the etcd revision that created it. */
 export interface Position {
@@ -25,31 +26,11 @@ export type EntryOutcome =
 /** Work that yields a promise whenever it has to wait. */
 export type Pausing<T> = Generator<Promise<void>, T, void>;
 
-/** The pieces of a command whose last piece has not arrived yet. */
-interface Unfinished {
-  readonly writer: string;
-  /** The number that the writer assigned to the entry with the last piece. */
-  readonly number: number;
-  /** The number of that entry in the log. */
-  readonly at: number;
-  readonly bytes: Uint8Array;
-}
-
 /**
  * Pieces are dropped if the next one does not arrive within this many entries. Their writer has stopped, and
  * checkpoints would otherwise carry them forever.
  */
 export const PIECES_KEPT_ENTRIES = 1000;
-
-const unfinished = record<Unfinished>("pieces of a command", {
-  writer: string(1),
-  number: uint(2),
-  at: uint(3),
-  bytes: bytes(4),
-});
-const remainder = record<{ readonly unfinished: readonly Unfinished[] }>("unfinished commands", {
-  unfinished: list(1, unfinished),
-});
 
 export class Applier {
   readonly #application: LogApplication;
@@ -115,7 +96,7 @@ export class Applier {
       at,
       bytes: Buffer.concat(pieces),
     }));
-    return encodeWith(remainder, { unfinished: all });
+    return encode(Remainder, { unfinished: all });
   }
 
   /**
@@ -124,7 +105,7 @@ export class Applier {
    * @param saved what `save` returned
    */
   jump(position: Position, applied: number, saved: Uint8Array): void {
-    const { unfinished: all } = decodeWith("checkpoint", remainder, saved);
+    const { unfinished: all } = decodeWith("checkpoint", Remainder, saved);
     this.#unfinished = new Map(
       all.map(({ at, bytes: piece, number, writer }) => [writer, { number, at, pieces: [piece] }]),
     );

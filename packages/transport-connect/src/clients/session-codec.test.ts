@@ -1,7 +1,4 @@
-/**
- * Compares the hand-written codecs of the session with the code generated from `proto/`, and decodes invalid
- * bytes.
- */
+/** Compares the codecs of the session with the code of `protoc-gen-es`, and decodes invalid bytes. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { WireWriter } from "@khonsu/cluster/wire";
 import { howMany } from "@khonsu/properties/how-many";
@@ -86,7 +83,7 @@ function read(bytes: Uint8Array): (ReplyItem | { kind: "empty"; number: number }
   return items;
 }
 
-test("requests are encoded and decoded exactly like the generated code", async () => {
+test("requests are encoded and decoded exactly like protoc-gen-es", async () => {
   const property = fc.property(fc.array(request, { maxLength: 10 }), (requests) => {
     const writer = new WireWriter();
     for (const each of requests) writeRequest(writer, each.number, { ...each, isWait: false, isSent: false });
@@ -111,7 +108,7 @@ test("a request in parts has the same bytes, and its body is not copied", async 
   await fc.assert(property, { numRuns: howMany(50, 500) });
 });
 
-test("replies, the clock and leader hints are encoded and decoded exactly like the generated code", async () => {
+test("replies, the clock and leader hints are encoded and decoded exactly like protoc-gen-es", async () => {
   const all = fc.record({
     replies: fc.array(reply, { maxLength: 10 }),
     clock: fc.option(fc.integer({ min: 1, max: 2 ** 53 - 1 }), { nil: undefined }),

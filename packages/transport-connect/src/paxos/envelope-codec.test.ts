@@ -1,18 +1,22 @@
 /**
- * Tests the encoding of messages between replicas (WIRE-11). Each kind round-trips, and the generated code
- * gives the same bytes. Damaged or random bytes are rejected with the right code, or give a valid message.
+ * Tests the encoding of messages between replicas (WIRE-11). Each kind round-trips, and protobuf's own
+ * runtime gives the same bytes. Damaged or random bytes are rejected with the right code, or give a valid
+ * message.
  */
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { fromBinary, fromJson, type Message, toBinary } from "@bufbuild/protobuf";
 import type { Entry, ReplicaId, Slot } from "@khonsu/paxos";
 import { isIntact } from "@khonsu/paxos/internal";
 import { howMany } from "@khonsu/properties/how-many";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { EnvelopeSchema, RefusalCode, RetiredSchema } from "../../test/gen/khonsu/paxos/v1/message_pb.ts";
+import { schemaOf } from "../../../cluster/test/protobuf.ts";
 import { envelope, envelopeOf, KINDS } from "../../test/helpers/envelopes.ts";
 import { TransportError } from "../errors.ts";
 import { decodeEnvelope, encodeEnvelope } from "./envelope-codec.ts";
 import { EnvelopeEncoder } from "./envelope-encoder.ts";
+
+const EnvelopeSchema = schemaOf("paxos.v1.Envelope");
+const REFUSAL_CODES = schemaOf("paxos.v1.ForwardRefused").field.code!.enum!.value;
 
 test.each(KINDS)("%s round-trips", async (kind) => {
   await fc.assert(
@@ -37,17 +41,23 @@ test("the shared buffer yields the same bytes, also for a message to several rep
   );
 });
 
-/** The generated code's value for a field, looked up by our name. */
-function generated(message: Record<string, unknown>, key: string): unknown {
+interface TheirEnvelope {
+  readonly from: bigint;
+  readonly to: bigint;
+  readonly message: { readonly case: string; readonly value: unknown };
+}
+
+/** The runtime's value for a field, looked up by our name. */
+function fieldOf(message: Record<string, unknown>, key: string): unknown {
   return message[key === "configuration" && "membership" in message ? "membership" : key];
 }
 
-/** Asserts that the generated code's message equals ours. */
+/** Asserts that the runtime's message equals ours. */
 function expectSame(theirs: unknown, ours: unknown): void {
   if (ours === "majority") expect(theirs).toBeUndefined();
   else if (typeof ours === "number") expect(theirs).toBe(typeof theirs === "bigint" ? BigInt(ours) : ours);
   else if (typeof ours === "string")
-    expect(theirs).toBe(RefusalCode[ours.slice(7) as keyof typeof RefusalCode]);
+    expect(`KHONSU_${REFUSAL_CODES[theirs as number]!.localName}`).toBe(ours);
   else if (ours instanceof Uint8Array) expect(theirs).toEqual(ours);
   else if (Array.isArray(ours)) {
     const items = theirs as unknown[];
@@ -55,16 +65,16 @@ function expectSame(theirs: unknown, ours: unknown): void {
     for (const [i, item] of ours.entries()) expectSame(items[i], item);
   } else if (typeof ours === "object" && ours !== null) {
     for (const [key, value] of Object.entries(ours)) {
-      if (key !== "kind") expectSame(generated(theirs as Record<string, unknown>, key), value);
+      if (key !== "kind") expectSame(fieldOf(theirs as Record<string, unknown>, key), value);
     }
   } else expect(theirs).toBe(ours);
 }
 
-test.each(KINDS)("%s: the generated code reads the same, and writes the same bytes", async (kind) => {
+test.each(KINDS)("%s: protobuf's own runtime reads the same, and writes the same bytes", async (kind) => {
   await fc.assert(
     fc.property(envelopeOf(kind), (sent) => {
       const bytes = encodeEnvelope(sent);
-      const theirs = fromBinary(EnvelopeSchema, bytes);
+      const theirs = fromBinary(EnvelopeSchema, bytes) as Message & TheirEnvelope;
       expect(theirs.message.case).toBe(kind);
       expectSame(theirs.from, sent.from);
       expectSame(theirs.to, sent.to);
@@ -139,7 +149,7 @@ test("mutated, truncated and extended bytes decode to an envelope or are rejecte
 });
 
 test("unknown and missing fields are rejected", () => {
-  const retired = create(EnvelopeSchema, { message: { case: "retired", value: create(RetiredSchema) } });
+  const retired = fromJson(EnvelopeSchema, { retired: {} });
   const bytes = toBinary(EnvelopeSchema, retired);
   expect(decodeEnvelope(bytes).message).toEqual({ kind: "retired" });
   const malformed = (...added: number[]) =>

@@ -5,7 +5,7 @@
  */
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { Envelope, Message } from "@khonsu/paxos";
-import { writeEnvelope } from "./envelope-codec.ts";
+import { Envelope as EnvelopeCodec } from "./gen/message.ts";
 
 /**
  * The position of the receiver's id: after the sender and two tags. An id of 0, which no replica has, would
@@ -33,7 +33,7 @@ export class EnvelopeEncoder {
     if (this.#writer.capacity > CAPACITY_MAX) this.#writer = new WireWriter(CAPACITY);
     this.#writer.reset();
     this.#message = undefined;
-    writeEnvelope(this.#writer, envelope);
+    EnvelopeCodec.write(this.#writer, envelope);
     this.#bytes = this.#writer.finish();
     this.#from = from;
     if (from !== 0 && to !== 0) this.#message = message;

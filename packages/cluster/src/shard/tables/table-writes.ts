@@ -33,7 +33,7 @@ import {
   withUsedValues,
   xxHash32,
 } from "@khonsu/core/values";
-import { append, NO_ITEMS } from "../../protobuf/codec.ts";
+import { append, NO_ITEMS } from "../../protobuf/lists.ts";
 import { MARKED_NAMES_VERSION, TABLES_VERSION } from "../feature-versions.ts";
 import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";

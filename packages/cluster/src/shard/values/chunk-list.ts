@@ -7,7 +7,7 @@
 
 import { RowList } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
-import { append, NO_ITEMS } from "../../protobuf/codec.ts";
+import { append, NO_ITEMS } from "../../protobuf/lists.ts";
 import type { WholeTable } from "../gen/chunk.ts";
 import type { RowsChange } from "../rows-change.ts";
 import { partsBySize } from "../tables/table-parts.ts";
