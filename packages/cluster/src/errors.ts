@@ -83,6 +83,8 @@ export type ClusterErrorCode =
   | "KHONSU_REQUEST_MALFORMED"
   /** The entry has a newer format or feature version than this node supports. Upgrade this node. */
   | "KHONSU_ENTRY_UNSUPPORTED"
+  /** A node runs a release that is too old for this node or client. */
+  | "KHONSU_PROTOCOL_VERSION"
   /** The checkpoint is corrupt, truncated or out of order. Fetch it again, or from another replica. */
   | "KHONSU_CHECKPOINT_CORRUPT"
   /**

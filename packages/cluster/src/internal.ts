@@ -94,7 +94,7 @@ export {
   type ShardEpoch,
   WATCH_TIMEOUT_MS,
 } from "./ports/index.ts";
-export type { CoordinatorRequest } from "./ports/shard-access.ts";
+export type { CoordinatorRequest, ShardClient } from "./ports/shard-access.ts";
 export { SLOW_BYTES_PER_MS } from "./ports/transfer-time.ts";
 export type { Certification } from "./replica/certifications.ts";
 export type { LoadSampler, SampledRequest, Touching } from "./replica/load-sampler.ts";
@@ -110,8 +110,6 @@ export type { SharedCommits } from "./replica/shared-commits.ts";
 export type { SnapshotLeases } from "./replica/snapshot-leases.ts";
 export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export type { WriteThrottle } from "./replica/write-throttle.ts";
-export { EarlierClients } from "./session/partitions/earlier-clients.ts";
-export type { ShardClient } from "./session/reported-versions.ts";
 export type { Capture } from "./shard/capture.ts";
 export type { Resolved } from "./shard/certify.ts";
 export type { ChangedKey, ChangeSet, ChangesResult } from "./shard/changes.ts";

@@ -33,7 +33,6 @@ export {
   type IntroducedCluster,
   type IntroductionOptions,
 } from "./peers/fetch-introduction.ts";
-export { PARTITIONS_PROTOCOL } from "./peers/handshake.ts";
 export {
   type ClusterIntroduction,
   DEFAULT_PEER_LIMITS,

@@ -154,7 +154,7 @@ test("a changed secret also closes a replaced link that stays open for its pendi
 
 test("a node that requires the secret disconnects from a server that asks for no proof, like an older release", async () => {
   const respond = async function* () {
-    yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
+    yield { welcome: create(WelcomeSchema, { protocol: 2, clusterId: "test", node: 2, incarnation: 1n }) };
   };
   const older = await startServer({
     routes: (router) => router.service(PeerService, { link: respond, bulk: async function* () {} }),
@@ -169,7 +169,7 @@ test("a node that requires the secret disconnects from a server that asks for no
 test("WIRE-12: a server that has received a proof but cannot give its own gets no link", async () => {
   const respond = async function* () {
     yield { challenge: nonce };
-    yield { welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n }) };
+    yield { welcome: create(WelcomeSchema, { protocol: 2, clusterId: "test", node: 2, incarnation: 1n }) };
     yield { proof: new Uint8Array(32) };
   };
   const fake = await startServer({

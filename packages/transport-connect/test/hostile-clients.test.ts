@@ -181,7 +181,7 @@ describe("arbitrary bytes", () => {
         .map(([request, shard]) => ({ case: "shard" as const, value: { shard, request, patienceMs: 50 } })),
     );
     const property = fc.property(fc.array(request, { minLength: 1, maxLength: 20 }), async (all) => {
-      const questions = all.map((each, number) => ({ number, question: each }));
+      const questions = all.map((each, number) => ({ number, question: each, knowsPartitions: true }));
       const replies: Reply[] = [];
       for await (const frame of client.exchange({ questions })) replies.push(...frame.replies);
       expect(replies.map(({ number }) => number).sort((a, b) => a - b)).toEqual(
@@ -294,6 +294,7 @@ describe("limits", () => {
       const commit = { case: "coordinator", value: commitOf("k") } as const;
       const wait = { case: "shard", value: { shard: 0, request: waitOf(), patienceMs: 0 } } as const;
       const questions = [commit, commit, commit, commit, wait, wait, wait].map((question, number) => ({
+        knowsPartitions: true,
         number,
         question,
       }));
@@ -346,7 +347,7 @@ describe("limits", () => {
       const refused = clientOf(cluster).describe({ versionMin: 7, versionMax: 9 });
       await expect(refused).rejects.toMatchObject({
         code: Code.FailedPrecondition,
-        message: expect.stringContaining("it speaks versions 7 to 9, this node 1 to 2"),
+        message: expect.stringContaining("it speaks versions 7 to 9, this node 2 to 2"),
       });
     }));
 
@@ -395,6 +396,7 @@ describe("limits", () => {
       const questions = Array.from({ length: 10 }, (_, number) => ({
         number,
         question: { case: "shard", value } as const,
+        knowsPartitions: true,
       }));
       const frame = prefixed(toBinary(SessionRequestSchema, create(SessionRequestSchema, { questions })));
       const connection = connectHttp2(cluster.url).on("error", () => {});
@@ -419,7 +421,11 @@ describe("limits", () => {
           .transact((tx) => tx.write("big", rows(Array.from({ length: 100_000 }, (_, i) => i))));
         const shard = map.shardOf("big");
         const asked = { case: "shard", value: { shard, request: readOf("big"), patienceMs: 0 } } as const;
-        const questions = Array.from({ length: 100 }, (_, number) => ({ number, question: asked }));
+        const questions = Array.from({ length: 100 }, (_, number) => ({
+          number,
+          question: asked,
+          knowsPartitions: true,
+        }));
         const gone = Promise.withResolvers<void>();
         async function* greedy() {
           yield { questions };

@@ -54,7 +54,8 @@ test("WIRE-2: a wrong cluster, a wrong node and an unsupported version are rejec
   expect(await refused({ to: 3 })).toBe("KHONSU_PEER_MISMATCH");
   expect(await refused({ node: 1 })).toBe("KHONSU_PEER_MISMATCH");
   expect(await refused({ protocolMin: 3, protocolMax: 4 })).toBe("KHONSU_PROTOCOL_VERSION");
-  expect(await refused({ protocolMin: 0, protocolMax: 0 })).toBe("KHONSU_PROTOCOL_VERSION");
+  // WIRE-15
+  expect(await refused({ protocolMin: 1, protocolMax: 1 })).toBe("KHONSU_PROTOCOL_VERSION");
   expect(await refused({ protocolMin: 2, protocolMax: 1 })).toBe("KHONSU_FRAME_MALFORMED");
   expect(await refused({ node: 0 })).toBe("KHONSU_FRAME_MALFORMED");
   expect(await refused({ node: 2 ** 21 })).toBe("KHONSU_FRAME_MALFORMED");
@@ -129,7 +130,7 @@ async function afterWelcome(
 ): Promise<string | undefined> {
   const link = rawLink(a.address);
   link.say(hello());
-  expect((await link.hear())?.welcome).toMatchObject({ node: 1, protocol: 1, clusterId: "test" });
+  expect((await link.hear())?.welcome).toMatchObject({ node: 1, protocol: 2, clusterId: "test" });
   link.say({ frames, checksum });
   const code = await refusalOf(link);
   link.hangUp();
@@ -292,7 +293,7 @@ type LinkResponseInit = MessageInitShape<typeof LinkResponseSchema>;
 
 test("a server that is not a node, or responds unlike one, is disconnected with the reason", async () => {
   const welcome = (fields: object): LinkResponseInit => ({
-    welcome: create(WelcomeSchema, { protocol: 1, clusterId: "test", node: 2, incarnation: 1n, ...fields }),
+    welcome: create(WelcomeSchema, { protocol: 2, clusterId: "test", node: 2, incarnation: 1n, ...fields }),
   });
   const responding = (...responses: LinkResponseInit[]) =>
     async function* (): AsyncGenerator<LinkResponseInit> {

@@ -88,7 +88,7 @@ describe("by JSON", () => {
     const never = () => new Promise<never>(() => {});
     const { placement } = cluster.members[0]!.node.router;
     const ask = (_: number, { kind }: { kind: string }) =>
-      kind === "featureVersion" ? Promise.resolve({ kind, version: 1 } as const) : never();
+      kind === "featureVersion" ? Promise.resolve({ kind, version: 9 } as const) : never();
     const around = () => ({
       shards: { placement, ask },
       coordinator: { commit: never, recover: never },

@@ -24,7 +24,6 @@ import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
   type ClusterSecret,
   HeldResponses,
-  PARTITIONS_PROTOCOL,
   PeerNetwork,
   type ProtocolRange,
   type RunningServer,
@@ -438,11 +437,9 @@ export class KhonsuNode implements RunningNode {
 
   #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): PeerNetwork {
     const { limits, node } = this.#config;
-    const speaks = () =>
-      this.#peerProtocol ?? (this.#member?.node.hasPartitions() === true ? PARTITIONS_PROTOCOL : undefined);
     const peers = new PeerNetwork({
       identity: () => ({
-        ...{ ...this.#identity, node, speaks: speaks() },
+        ...{ ...this.#identity, node, speaks: this.#peerProtocol },
         starts: this.#member?.record.current.starts,
       }),
       tls,

@@ -116,10 +116,10 @@ const ROUTES: readonly Route[] = [
   call(khonsu.scan, "read", { selection: { key: "a" } }),
   call(khonsu.watch, "read", {}),
   call(khonsu.outcome, "write", { transactionId: "1.1.0" }),
-  call(ClientService.method.describe, "read", { versionMin: 1, versionMax: 1 }),
+  call(ClientService.method.describe, "read", { versionMin: 2, versionMax: 2 }),
   // A rejected write is a reply on these two streams; `read-only.test.ts` checks it.
   call(ClientService.method.exchange, "read", {
-    questions: [{ number: 1, question: { case: "coordinator", value: recovery } }],
+    questions: [{ number: 1, question: { case: "coordinator", value: recovery }, knowsPartitions: true }],
   }),
   call(ClientService.method.session, "read", undefined, GRPC),
   call(ServerReflection.method.serverReflectionInfo, "read", {

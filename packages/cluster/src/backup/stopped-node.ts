@@ -17,6 +17,8 @@ import type { Placement } from "../placement/placement.ts";
 import type { Consensus, LogApplication, ReplicaStart } from "../ports/consensus.ts";
 import type { ClusterSession } from "../session/cluster-session.ts";
 import { isReadIn, type Reached, rescueParts } from "../session/snapshots/rescue-parts.ts";
+import { SERVING_VERSION } from "../shard/feature-versions.ts";
+import { encodeCommand } from "../wire/command-codec.ts";
 
 export interface StoppedNodeOptions {
   /** The text of the node's `RecordStore`. */
@@ -52,8 +54,12 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     runtime,
     wallClock,
     transport: { ask: stopped },
-    openConsensus: (group, application, how) =>
-      replay(group, withoutPauses(application), how).then(() => STOPPED),
+    openConsensus: async (group, application, how) => {
+      await replay(group, withoutPauses(application), how);
+      // TX-38: no entry follows, so this copy in memory can switch without the other replicas.
+      application.apply(0, encodeCommand({ kind: "featureVersion", version: SERVING_VERSION }));
+      return STOPPED;
+    },
   });
   const failures = new Map<number, unknown>();
   const directory = new DirectoryLog((state) => placement.learn(keysOf(state)));

@@ -44,13 +44,13 @@ export type DirectoryRequest =
   | { readonly kind: "fetch"; readonly after: number }
   | { readonly kind: "change"; readonly command: DirectoryCommand }
   | { readonly kind: "inspect"; readonly group: number }
-  /** Asks whether the node can take part in key migrations. An older version rejects the request. */
+  /** From a node of 0.5.0, which waits for every response before the first key migration. */
   | { readonly kind: "supportsMigrations" }
-  /** Requests the size and load of the node's replicas. A node that responds supports all shard commands. */
+  /** Requests the size and load of the node's replicas. */
   | { readonly kind: "usage" }
-  /** Asks whether the node supports `isLost` in `cancelMove`. */
+  /** From a node of 0.5.0, which waits for every response before it sends `isLost` in `cancelMove`. */
   | { readonly kind: "supportsLostReplicas" }
-  /** Says what the sender is short of, or that it has room again. An older version rejects the request. */
+  /** Says what the sender is short of, or that it has room again. */
   | { readonly kind: "room"; readonly shortage?: string | undefined }
   /** Asks the leader of a group to change it. */
   | { readonly kind: "changeGroup"; readonly group: number; readonly change: GroupChange };

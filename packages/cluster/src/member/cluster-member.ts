@@ -5,10 +5,9 @@
  */
 
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "../directory/codec.ts";
-import type { Admission, DirectoryCommand } from "../directory/command.ts";
+import type { Admission } from "../directory/command.ts";
 import { type CallNode, Directory, type MemberContext } from "../directory/directory.ts";
 import { DirectoryPlacement } from "../directory/directory-placement.ts";
-import { ensureKnown } from "../directory/known-commands.ts";
 import { handOver } from "../directory/membership/hand-over.ts";
 import { fetchInitialState } from "../directory/membership/initial-state.ts";
 import { LeaderSurvey } from "../directory/membership/leader-survey.ts";
@@ -91,7 +90,10 @@ export class ClusterMember {
       node,
       onProblem,
     });
-    this.#readiness = new Readiness(context);
+    this.#readiness = new Readiness({
+      ...context,
+      isServing: (group) => node.replicaOf(group)?.isServing ?? true,
+    });
     const logs = () => record.current.replicas.flatMap(({ group }) => consensusOf(group) ?? []);
     this.#room = measureShortage && new RoomMonitor({ ...context, fullNodes: node.fullNodes, logs });
     this.#growth = new Growth({
@@ -142,7 +144,7 @@ export class ClusterMember {
     this.#removal = new ShardRemoval({
       ...shared,
       outcomeMs: retention?.outcomeMs ?? DEFAULT_RETENTION.outcomeMs,
-      change: (command) => this.#changeIfKnown(command),
+      change: (command) => this.directory.change(command),
     });
     if (!isNew) void this.#announceAddress();
   }
@@ -151,19 +153,13 @@ export class ClusterMember {
    * Starts or cancels a shard split or merge, or configures when they happen automatically. A key migration
    * takes time; the directory's state shows its progress.
    *
-   * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if a member does not respond, or runs a
-   * version that does not support the change
+   * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if the directory cannot be reached
    */
   async changeShards(change: ShardChange): Promise<void> {
     const { state } = this.directory;
     if (state === undefined) throw new ClusterError("KHONSU_NOT_FOUNDED", "The cluster is not known yet");
     const command = planMigration(state, change);
-    if (command !== undefined) await this.#changeIfKnown(command);
-  }
-
-  async #changeIfKnown(command: DirectoryCommand): Promise<void> {
-    await ensureKnown(command, this.directory.state!, this.#context);
-    await this.directory.change(command);
+    if (command !== undefined) await this.directory.change(command);
   }
 
   /**

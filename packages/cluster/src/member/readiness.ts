@@ -21,6 +21,8 @@ export interface ReadinessOptions {
   readonly directory: Pick<Directory, "state">;
   readonly record: Pick<NodeRecordKeeper, "current">;
   readonly consensusOf: (group: number) => Consensus | undefined;
+  /** False while the replica of a shard only replays its log (TX-38). */
+  readonly isServing: (group: number) => boolean;
 }
 
 type Target = ReadonlyMap<number, readonly number[]>;
@@ -46,10 +48,10 @@ export class Readiness {
   }
 
   #isAwaited(state: DirectoryState, record: GroupRecord): boolean {
-    const { self } = this.#options;
+    const { isServing, self } = this.#options;
     const replicas = afterMove(record);
     const own = replicas.find(({ node }) => node === self);
-    if (own !== undefined) return !this.#votes(record.group, own);
+    if (own !== undefined) return !this.#votes(record.group, own) || !isServing(record.group);
     if (this.#target?.state !== state) this.#target = { state, nodes: targetNodes(state) };
     const wanted = this.#target.nodes.get(record.group) ?? [];
     const isShort = replicas.filter((replica) => isIntact(state, replica)).length < wanted.length;

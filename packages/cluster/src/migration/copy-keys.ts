@@ -29,7 +29,6 @@ import { estimateCopy } from "./copy-estimate.ts";
 import type { MigrationStep } from "./migration-progress.ts";
 import { assertWithin, isOversized, PIECE_BYTES, type Piece, toFragments, toPieces } from "./pieces.ts";
 import type { TargetMemory } from "./target-memory.ts";
-import { TargetVersion } from "./target-version.ts";
 
 export interface CopyOptions {
   /** The replica of the source shard on this node, which is the leader. */
@@ -92,6 +91,7 @@ type MigrationResponse = Extract<ShardResponse, { kind: "migrationState" }>;
  * keeps the keys.
  */
 export async function copyKeys(options: CopyOptions): Promise<boolean> {
+  if (!options.source.isServing) await options.source.startServing();
   const copy = new Copy(options);
   try {
     while (!options.isOver() && !copy.isGivenUp) if (await copy.advance()) return true;
@@ -105,8 +105,9 @@ class Copy {
   readonly #options: CopyOptions;
   readonly #keys: KeyMap;
   readonly #migration: ReturnType<typeof migrationOf>;
-  readonly #target: TargetVersion;
   readonly #pieceBytes: number;
+  /** The target shard has at least this feature version. */
+  #targetVersion = 0;
   #piecesOfLastPass = Number.POSITIVE_INFINITY;
   #doublings = -STRICT_PASSES;
 
@@ -114,7 +115,6 @@ class Copy {
     this.#options = options;
     this.#keys = new KeyMap(options.layout);
     this.#migration = migrationOf(options);
-    this.#target = new TargetVersion(options.shards, this.#migration.target);
     this.#pieceBytes = options.pieceBytes ?? PIECE_BYTES;
   }
 
@@ -215,7 +215,7 @@ class Copy {
     const renew = () => source.leases.renew(after ?? upTo, runtime.now());
     const send = async (piece: Piece, isLast: boolean): Promise<boolean> => {
       renew();
-      await this.#target.inherit(source.log.machine.featureVersion);
+      await this.#passOnVersion();
       pieces++;
       const command: MigrationCommand = {
         kind: "receive",
@@ -241,7 +241,7 @@ class Copy {
     for (const versions of this.#versionsAfter(after, upTo)) {
       // TX-49: their chunks may no longer be those that another leader has begun to send.
       if (isPassed()) return undefined;
-      for (const piece of await this.#piecesOf(versions)) {
+      for (const piece of this.#piecesOf(versions)) {
         if (this.#options.isOver() || !(await send(piece, false))) return undefined;
         // SH-21: while passes do not shrink or the handover fails, any number of them may follow.
         const stage = isGiven ? "last pass" : after === undefined ? "first pass" : "later pass";
@@ -254,10 +254,24 @@ class Copy {
     return (await send({ versions: [] }, true)) ? { attempt, pieces, now: pieces - before } : undefined;
   }
 
-  /** TX-42. While older nodes are members, a large chunk is sent in one piece, and may exceed their limit. */
-  async #piecesOf(versions: readonly ReceivedVersion[]): Promise<readonly Piece[]> {
+  /**
+   * TX-38: raises the target shard to the feature version of the source shard. All nodes know that version,
+   * so a majority of the target is enough.
+   */
+  async #passOnVersion(): Promise<void> {
+    const { shards, source } = this.#options;
+    const { target } = this.#migration;
+    const atLeast = source.log.machine.featureVersion;
+    if (atLeast <= this.#targetVersion) return;
+    const response = await shards.ask(target, { kind: "featureVersion", isOfNode: false, atLeast });
+    if (response.kind !== "featureVersion" || response.version < atLeast)
+      throw new Error(`Shard ${target} has not switched to feature version ${atLeast}`);
+    this.#targetVersion = response.version;
+  }
+
+  /** TX-42 */
+  #piecesOf(versions: readonly ReceivedVersion[]): readonly Piece[] {
     const isLarge = isOversized(versions, this.#pieceBytes);
-    if (isLarge && !(await this.#target.takesFragments())) return [{ versions }];
     const pieces = isLarge ? [...toFragments(versions, this.#pieceBytes)] : [{ versions }];
     for (const piece of pieces) assertWithin(piece, this.#pieceBytes);
     return pieces;

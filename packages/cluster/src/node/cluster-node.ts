@@ -4,9 +4,8 @@
  */
 
 import type { Runtime } from "@khonsu/core";
+import { codeOf } from "@khonsu/core/errors";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { prefixRange } from "@khonsu/core/isolation";
-import { isPartitionKey, PARTITION_PREFIX } from "@khonsu/core/tables";
 import { CoordinatorDriver } from "../coordination/coordinator-driver.ts";
 import { ClusterError } from "../errors.ts";
 import type { KeyLayout } from "../placement/key-layout.ts";
@@ -30,7 +29,7 @@ import {
 } from "../replica/threshold-keeper.ts";
 import type { UploadLimits } from "../replica/uploads/upload-service.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { GUARDS_VERSION, LATEST_VERSION, MERGE_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
+import { LATEST_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
 import { changesDefinition } from "../shard/transaction.ts";
 import { HybridClock, NODE_MAX_AHEAD_MS } from "../time/hybrid-clock.ts";
 import { jittered, untilBeat, within } from "../time/pause.ts";
@@ -67,11 +66,13 @@ export interface ClusterNodeOptions {
   readonly featureVersion?: number;
   /** @deprecated Use `featureVersion`. */
   readonly rules?: number;
+  /** Receives the error if a replica does not serve because another node is too old. The node retries. */
+  readonly onProblem?: ((shard: number, error: unknown) => void) | undefined;
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
   readonly tickMs?: number;
 }
 
-/** How long a member without replicas may take to confirm a feature version, in milliseconds. */
+/** How long a node may take to confirm a feature version, in milliseconds. */
 const CONSENT_MS = 500;
 
 interface Hosted {
@@ -79,6 +80,7 @@ interface Hosted {
   readonly history: ClockHistory;
   thresholds: ThresholdKeeper;
   recovery: ShardRecovery | undefined;
+  hasReportedOldNode: boolean;
 }
 
 /**
@@ -124,8 +126,11 @@ export class ClusterNode {
     this.#retention = { ...DEFAULT_RETENTION, ...options.retention };
     this.clock = new HybridClock(wallClock, NODE_MAX_AHEAD_MS, () => runtime.now());
     const local: Transport = {
-      ask: (node, shard, request, onProgress) =>
-        node === self ? this.serve(shard, request) : transport.ask(node, shard, request, onProgress),
+      ask: (node, shard, request, onProgress) => {
+        if (node === self) return this.serve(shard, request);
+        if (request.kind === "featureVersion") return this.#forwardVersionRequest(node, shard, request);
+        return transport.ask(node, shard, request, onProgress);
+      },
     };
     const leaderOf = (shard: number) => this.#hosted.get(shard)?.replica.consensus.status().leader;
     this.router = new Router({
@@ -191,19 +196,8 @@ export class ClusterNode {
   /** Serves a request from another node, or from a client through that node, to a shard on this node. */
   serve(shard: number, request: ShardRequest): Promise<ShardResponse> {
     const { placement } = this.#options;
-    const featureVersion = this.#featureVersion;
-    const isUnknown =
-      request.kind === "featureVersion" &&
-      (featureVersion < ROWS_VERSION ||
-        (featureVersion === ROWS_VERSION &&
-          (request.epoch ?? request.atLeast ?? request.isPassive) !== undefined));
-    if (isUnknown) {
-      return Promise.reject(
-        new ClusterError("KHONSU_REQUEST_MALFORMED", "This version does not support the request"),
-      );
-    }
     if (request.kind === "featureVersion" && request.isOfNode)
-      return Promise.resolve({ kind: "featureVersion", version: featureVersion });
+      return Promise.resolve({ kind: "featureVersion", version: this.#featureVersion });
     const hosted = this.#isClosed ? undefined : this.#hosted.get(shard);
     if (hosted !== undefined) return hosted.replica.serve(request);
     const removed = placement.removed?.(shard);
@@ -273,51 +267,66 @@ export class ClusterNode {
     });
     const { snapshotMs, snapshotMaxMs, outcomeMs } = this.#retention;
     const history = new ClockHistory(Math.max(snapshotMs, snapshotMaxMs, outcomeMs));
-    this.#hosted.set(shard, {
+    const hosted: Hosted = {
       replica,
       history,
       thresholds: new ThresholdKeeper(this.#retention),
       recovery: undefined,
-    });
+      hasReportedOldNode: false,
+    };
+    this.#hosted.set(shard, hosted);
+    this.#startServing(hosted);
   }
 
-  /** Whether one of its replicas has a partition, or has had one until recently. @internal */
-  hasPartitions(): boolean {
-    return this.replicas.some(({ log }) => {
-      for (const { key } of log.machine.versions.chainsIn(prefixRange(PARTITION_PREFIX)))
-        if (log.machine.featureVersion >= GUARDS_VERSION && isPartitionKey(key)) return true;
-      return false;
+  /** TX-38. If it fails, the next search for unfinished transactions tries again. */
+  #startServing(hosted: Hosted): void {
+    const { replica } = hosted;
+    if (replica.isServing) return;
+    replica.startServing().catch((error: unknown) => {
+      if (codeOf(error) !== "KHONSU_PROTOCOL_VERSION" || hosted.hasReportedOldNode) return;
+      hosted.hasReportedOldNode = true;
+      this.#options.onProblem?.(replica.log.shard, error);
     });
   }
 
   /**
-   * TX-38: the highest feature version that all nodes with replicas confirm. The other members serve clients
-   * too, so they have to confirm the one with partitions.
+   * TX-38: the highest feature version that all members confirm. One that does not respond counts with
+   * `SERVING_VERSION`, since it can only return with a release that knows it.
+   *
+   * @throws ClusterError `KHONSU_PROTOCOL_VERSION` if a member confirms a lower version
    */
   async #commonVersion(shard: number): Promise<number> {
     const { placement, runtime, self, transport } = this.#options;
-    // A node that has just started may not know the other nodes yet.
-    if (placement.replicasOf(shard).length === 0) return MERGE_VERSION;
-    const nodes = new Set<number>();
-    for (let each = 0; each < placement.shardCount; each++) {
-      for (const node of placement.replicasOf(each)) if (node !== self) nodes.add(node);
-    }
-    const versionOf = async (node: number): Promise<number> => {
-      const response = await transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
-      return response.kind === "featureVersion" ? response.version : MERGE_VERSION;
-    };
-    const others = (placement.members?.() ?? []).filter((node) => node !== self && !nodes.has(node));
-    const consentOf = async (node: number): Promise<number> => {
-      const version = await within(
+    if (placement.replicasOf(shard).length === 0) throw new Error("This node does not know the others yet");
+    const nodes = new Set(placement.members?.());
+    for (let each = 0; each < placement.shardCount; each++)
+      for (const node of placement.replicasOf(each)) nodes.add(node);
+    nodes.delete(self);
+    const versions = Array.from(nodes, async (node) => {
+      const asking = transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
+      const response = await within(
         runtime,
         CONSENT_MS,
-        versionOf(node).catch(() => 0),
-        () => 0,
+        asking.catch(() => undefined),
+        () => undefined,
       );
-      return Math.max(version, GUARDS_VERSION - 1);
-    };
-    const versions = [...Array.from(nodes, versionOf), ...others.map(consentOf)];
+      const version = response?.kind === "featureVersion" ? response.version : SERVING_VERSION;
+      if (version < SERVING_VERSION) throw tooOld(node);
+      return version;
+    });
     return Math.min(this.#featureVersion, ...(await Promise.all(versions)));
+  }
+
+  /**
+   * A shard whose replicas all run 0.5.0 stays below `SERVING_VERSION` while any node is down, as one is
+   * during an upgrade. The sessions of this node need that version, so the shard is told to switch.
+   */
+  async #forwardVersionRequest(node: number, shard: number, request: ShardRequest): Promise<ShardResponse> {
+    const { transport } = this.#options;
+    const response = await transport.ask(node, shard, request);
+    if (response.kind !== "featureVersion" || response.version >= SERVING_VERSION) return response;
+    await this.#commonVersion(shard);
+    return transport.ask(node, shard, { kind: "featureVersion", isOfNode: false, atLeast: SERVING_VERSION });
   }
 
   /** Keys of a shard have moved. */
@@ -340,10 +349,15 @@ export class ClusterNode {
 
   #scheduleRecovery(): void {
     const { runtime, tickMs = 10 } = this.#options;
-    const isIdle = [...this.#hosted.values()].every(({ recovery }) => recovery?.isIdle ?? true);
+    const isIdle = [...this.#hosted.values()].every(
+      ({ recovery, replica }) => replica.isServing && (recovery?.isIdle ?? true),
+    );
     const ticks = isIdle ? IDLE_LOOK_TICKS : LOOK_TICKS;
     this.#cancelRecovery = runtime.schedule(untilBeat(runtime, ticks * tickMs), () => {
-      for (const hosted of this.#hosted.values()) this.#recover(hosted);
+      for (const hosted of this.#hosted.values()) {
+        this.#startServing(hosted);
+        this.#recover(hosted);
+      }
       this.#scheduleRecovery();
     });
   }
@@ -397,4 +411,9 @@ export class ClusterNode {
     ))
       void this.coordinators.recover(id, participants);
   }
+}
+
+function tooOld(node: number): ClusterError {
+  const remedy = "Upgrade all nodes to 0.5.0 first, or stop all of them before you start this release";
+  return new ClusterError("KHONSU_PROTOCOL_VERSION", `Node ${node} runs a release before 0.5.0. ${remedy}`);
 }

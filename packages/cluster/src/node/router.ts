@@ -5,6 +5,7 @@
 
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp, Runtime } from "@khonsu/core";
+import { messageOf } from "@khonsu/core/errors";
 import { EarliestTimer } from "@khonsu/core/internal";
 import { ClusterError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -19,7 +20,6 @@ import {
 import type { LocalRead, ShardAccess } from "../ports/shard-access.ts";
 import { transferMs } from "../ports/transfer-time.ts";
 import type { Transport } from "../ports/transport.ts";
-import { reasonOf } from "../ports/unknown-request.ts";
 import { isEmptyRead } from "../shard/read.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import { backoff, pause } from "../time/pause.ts";
@@ -329,7 +329,7 @@ function needsHistory(request: ShardRequest): boolean {
 }
 
 function toUnavailable(error: unknown): ShardResponse {
-  return without(reasonOf(error));
+  return without(messageOf(error));
 }
 
 function without(message: string): ShardResponse {

@@ -146,11 +146,9 @@ export type ShardRequest =
       readonly epoch?: ShardEpoch;
       /** The timestamp from which the watch has received changes, if it accepts row-level changes. */
       readonly toldFrom?: CommitTimestamp | undefined;
-      /** Whether the watch can apply every row-level change. Only from `TABLES_VERSION` on. */
+      /** Nodes of 0.5.0 send every row-level change only if it is set. Later ones ignore it. */
       readonly supportsTables?: boolean | undefined;
-      /**
-       * Whether the range includes the partitions of its tables. Only from `WATCHED_PARTITIONS_VERSION` on.
-       */
+      /** Whether the range includes the partitions of its tables. */
       readonly takesPartitions?: boolean | undefined;
       /** With `takesPartitions`: whether `hasMarkers` also considers the tables that exist at `after`. */
       readonly seeksMarkers?: boolean | undefined;
@@ -162,27 +160,24 @@ export type ShardRequest =
    * without keys releases the lock, and a repeated one renews it.
    */
   | { readonly kind: "turn"; readonly request: AdvisoryLockRequest }
-  /** Requests or ends a claim (TX-56). Nodes of earlier releases reject the request. */
+  /** Requests or ends a claim (TX-56). */
   | { readonly kind: "claim"; readonly request: ClaimRequest }
   /** The response is `valid` once the claim with this token has ended, or `outdated` after a second. */
   | { readonly kind: "awaitClaim"; readonly token: number }
-  /**
-   * Requests the feature version of the shard, or the highest one that the node itself knows. Nodes of
-   * earlier releases reject the request.
-   */
+  /** Requests the feature version of the shard, or the highest one that the node itself knows. */
   | {
       readonly kind: "featureVersion";
       readonly isOfNode: boolean;
       /** The shard epoch in the client's map (SH-1). Undefined: it is not compared. */
       readonly epoch?: number | undefined;
-      /** From the source shard of a key migration: its own version, to which the shard has to switch. */
+      /** From a node: a version that all nodes know, to which the shard has to switch. */
       readonly atLeast?: number | undefined;
-      /** Whether the shard only reports its version, and does not try to raise it. */
+      /** From a client of 0.5.0: the shard only reports its version, and does not try to raise it. */
       readonly isPassive?: boolean | undefined;
     }
   /**
    * TB-15: has the leader build the indexes that these writes define. The response is `valid` once the builds
-   * have ended, or `outdated` after half a second. Nodes of earlier releases reject the request.
+   * have ended, or `outdated` after half a second.
    */
   | { readonly kind: "build"; readonly writes: readonly Write[] }
   /** A step of an upload, which only the leader handles (docs/internals/spec/uploads.md). */
@@ -229,19 +224,12 @@ export interface DigestRequest {
 export const WATCH_TIMEOUT_MS = 15_000;
 
 /**
- * Whether the request goes to each replica only once, because its sender continues without a response. The
- * safe timestamp is requested when nodes may be down, and the others when they may not support the request.
+ * Whether the request goes to each replica only once, because its sender continues without a response.
  *
  * @internal
  */
 export function isSentOnce({ kind }: ShardRequest): boolean {
-  return (
-    kind === "reach" ||
-    kind === "featureVersion" ||
-    kind === "claim" ||
-    kind === "awaitClaim" ||
-    kind === "build"
-  );
+  return kind === "reach" || kind === "claim" || kind === "awaitClaim" || kind === "build";
 }
 
 export type ShardResponse =

@@ -4,6 +4,7 @@
  * and runs the same sessions.
  */
 import type { Result, TransactionId } from "@khonsu/2pc";
+import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { KeyValue } from "@khonsu/core/values";
 import type { KeyPlacement } from "../placement/placement.ts";
@@ -12,6 +13,12 @@ import type { Refusal } from "../shard/refusal.ts";
 import type { Commitment, RowsRead, ShardTransaction, VersionIdentity } from "../shard/transaction.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { ServedResponse, ShardRequest } from "./messages.ts";
+
+/** What it takes to call shards, and to time the calls. */
+export interface ShardClient {
+  readonly shards: ShardAccess;
+  readonly runtime: Runtime;
+}
 
 export interface ShardAccess {
   readonly placement: KeyPlacement;

@@ -1,10 +1,11 @@
 /**
- * Raises the feature version of a shard once all nodes know a higher one (TX-38). A switch prevents older
- * nodes from rejoining, so it is made only when a client or a key migration needs it.
+ * Raises the feature version of a shard (TX-38). Every replica brings its shard to `SERVING_VERSION` at once.
+ * A higher version keeps nodes of the previous release from rejoining, so it waits until all nodes know it,
+ * and a client needs it.
  */
 import type { Runtime } from "@khonsu/core";
 import type { Consensus } from "../ports/consensus.ts";
-import { LATEST_VERSION } from "../shard/feature-versions.ts";
+import { LATEST_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
 import { mergesRows, requiredVersion, type ShardTransaction } from "../shard/transaction.ts";
 import { encodeChecked } from "../wire/command-codec.ts";
 import type { ShardLog } from "./shard-log.ts";
@@ -13,7 +14,10 @@ export interface FeatureSwitchOptions {
   readonly log: ShardLog;
   readonly consensus: Consensus;
   readonly runtime: Runtime;
-  /** The highest feature version that all nodes know. It may never resolve. Default: the shard's own. */
+  /**
+   * The highest feature version that all nodes know. It rejects if one does not know `SERVING_VERSION`.
+   * Default: that version.
+   */
   readonly commonVersion?: (() => Promise<number>) | undefined;
 }
 
@@ -27,6 +31,7 @@ const SLOW_COOLDOWN_MS = 5000;
 
 export class FeatureSwitch {
   readonly #options: FeatureSwitchOptions;
+  #startingToServe: Promise<void> | undefined = undefined;
   #attempt: Promise<void> | undefined = undefined;
   #notBefore = Number.NEGATIVE_INFINITY;
   #wasSlow = false;
@@ -37,6 +42,31 @@ export class FeatureSwitch {
 
   get #isLatest(): boolean {
     return this.#options.log.machine.featureVersion >= LATEST_VERSION;
+  }
+
+  get isServing(): boolean {
+    return this.#options.log.machine.featureVersion >= SERVING_VERSION;
+  }
+
+  /** Resolves once this replica has `SERVING_VERSION`. Rejects without a majority, or beside an old node. */
+  startServing(): Promise<void> {
+    this.#startingToServe ??= this.#switchToServing().finally(() => {
+      this.#startingToServe = undefined;
+    });
+    return this.#startingToServe;
+  }
+
+  /**
+   * The switch is an entry, so it follows all entries of earlier releases, and each replica gives those the
+   * same verdicts. A follower proposes it too, because a leader of 0.5.0 would wait for a client's request.
+   */
+  async #switchToServing(): Promise<void> {
+    const { commonVersion, consensus } = this.#options;
+    // The replica may only be behind.
+    await consensus.readBarrier();
+    if (this.isServing) return;
+    await commonVersion?.();
+    await this.raiseTo(SERVING_VERSION);
   }
 
   /** Switches to the highest version that all nodes know. Never rejects; the log shows the result. */
@@ -54,6 +84,7 @@ export class FeatureSwitch {
   attemptFor(transaction: ShardTransaction): Promise<void> | undefined {
     const { log, runtime } = this.#options;
     if (this.#isLatest) return undefined;
+    if (!this.isServing) return this.startServing().then(() => this.attemptFor(transaction));
     if (requiredVersion(transaction) > log.machine.featureVersion) return this.attempt();
     if (!mergesRows(transaction) || runtime.now() < this.#notBefore) return undefined;
     const attempt = this.attempt();
@@ -72,7 +103,9 @@ export class FeatureSwitch {
   async #run(): Promise<void> {
     const { commonVersion, runtime } = this.#options;
     const startedAt = runtime.now();
-    const raised = Promise.resolve(commonVersion?.() ?? 0).then((version) => this.raiseTo(version));
+    const raised = Promise.resolve(commonVersion?.() ?? SERVING_VERSION).then((version) =>
+      this.raiseTo(version),
+    );
     await new Promise<void>((resolve) => {
       const cancel = runtime.schedule(ATTEMPT_MS, resolve);
       const end = (): void => {

@@ -8,7 +8,6 @@ import { isKhonsuError, type KhonsuError, type Runtime } from "@khonsu/core";
 import { applyTableChange, combiningForTable, decodeTableChange, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";
 import type { Command } from "../shard/command.ts";
-import { BUILDS_VERSION } from "../shard/feature-versions.ts";
 import { readFootprint } from "../shard/footprint.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
 import { changesIn, indexChangesIn, nameOfChange } from "../shard/tables/index-changes.ts";
@@ -39,7 +38,6 @@ export function writesToBuild(
   { writes }: Pick<ShardTransaction, "writes">,
   machine: ShardStateMachine,
 ): Write[] {
-  if (machine.featureVersion < BUILDS_VERSION) return [];
   const isLarge = ({ key }: Write) => (machine.versions.newest(key)?.value?.byteLength ?? 0) >= LARGE_BYTES;
   return indexChangesIn(writes).filter(isLarge);
 }

@@ -13,9 +13,15 @@ import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { ShardLog } from "./shard-log.ts";
 import { DEFAULT_TIMEOUTS, ShardReplica } from "./shard-replica.ts";
 
+function servingLog(): ShardLog {
+  const log = new ShardLog(0, () => {});
+  log.apply(0, encodeCommand({ kind: "featureVersion", version: LATEST_VERSION }));
+  return log;
+}
+
 /** A replica whose log applies every proposal, and the list of those proposals. */
 function replicaAt(wallClock: number, isLeader = true) {
-  const log = new ShardLog(0, () => {});
+  const log = servingLog();
   const proposed: Uint8Array[] = [];
   const barriers = { count: 0 };
   const consensus: Consensus = {
@@ -102,8 +108,7 @@ test.each<readonly [string, CommitRequest]>([
 });
 
 test("a range of rows is proposed with its feature version, although the client has not set it", async () => {
-  const { replica, proposed, log } = replicaAt(NOW_MS);
-  log.apply(1, encodeCommand({ kind: "featureVersion", version: LATEST_VERSION }));
+  const { replica, proposed } = replicaAt(NOW_MS);
   const rows = [{ key: "k", keyColumn: "id", rows: [], query: "" }];
   const request = { ...alone, request: { ...empty, isolation: "serializable", rows } } as const;
   await replica.serve({ kind: "commit", request });
@@ -118,8 +123,7 @@ test.each<readonly [string, Partial<typeof empty>]>([
     { isolation: "read-committed", ranges: [{ low: "a", high: "b", isHighIncluded: false }] },
   ],
 ])("a transaction with %s is not proposed, since no replica could decode it", async (_, parts) => {
-  const { replica, proposed, log } = replicaAt(NOW_MS);
-  log.apply(1, encodeCommand({ kind: "featureVersion", version: LATEST_VERSION }));
+  const { replica, proposed } = replicaAt(NOW_MS);
   const request = { ...alone, request: { ...empty, isolation: "serializable", ...parts } } as const;
   expect(await replica.serve({ kind: "commit", request })).toMatchObject({ kind: "unavailable" });
   expect(proposed).toEqual([]);
@@ -142,7 +146,7 @@ test.each([
 
 /** A leader at which a transaction of another home shard has prepared the deletion of "k". */
 function replicaWithPrepared(statusAtHome: () => ShardStatus) {
-  const log = new ShardLog(0, () => {});
+  const log = servingLog();
   let index = 0;
   const apply = (command: Command) => log.apply(++index, encodeCommand(command));
   const elsewhere = { birth: 1, random: 1, home: 1 };

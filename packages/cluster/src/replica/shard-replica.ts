@@ -10,17 +10,17 @@ import { messageOf } from "@khonsu/core/errors";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
 import type { AdvisoryLockRequest } from "../ports/advisory-lock-request.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type {
-  CommitRequest,
-  LockResponse,
-  MemoryEstimate,
-  ShardRequest,
-  ShardResponse,
+import {
+  type CommitRequest,
+  type LockResponse,
+  type MemoryEstimate,
+  REPLAYING,
+  type ShardRequest,
+  type ShardResponse,
 } from "../ports/messages.ts";
 import type { LocalValue, Prediction } from "../ports/shard-access.ts";
 import { changesAfter, hasLargeValue, hasMarkersAt } from "../shard/changes.ts";
 import type { Command, MigrationCommand } from "../shard/command.ts";
-import { DEFAULTS_VERSION, ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   mayBeLate,
   newestIdentities,
@@ -65,7 +65,7 @@ export interface ShardReplicaOptions {
   readonly clock: HybridClock;
   /** Queries the home shard of a transaction, on whichever node leads it. */
   readonly callHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
-  /** The highest feature version that all nodes know. Default: the shard never switches. */
+  /** As in `FeatureSwitchOptions`. */
   readonly commonVersion?: () => Promise<number>;
   readonly timeouts: SessionTimeouts;
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
@@ -169,6 +169,16 @@ export class ShardReplica {
     return this.#options.consensus;
   }
 
+  /** TX-38: false while the replica is below `SERVING_VERSION`, and so only replays its log. */
+  get isServing(): boolean {
+    return this.#features.isServing;
+  }
+
+  /** See `FeatureSwitch.startServing`. */
+  startServing(): Promise<void> {
+    return this.#features.startServing();
+  }
+
   /** See `ShardAccess.readLocally`. */
   readLocally(
     snapshot: CommitTimestamp | undefined,
@@ -176,6 +186,7 @@ export class ShardReplica {
     epoch: number | undefined,
   ): LocalValue | undefined {
     const { log } = this.#options;
+    if (!this.isServing) return undefined;
     const at = snapshot ?? log.machine.clock;
     if (log.keyIndexes?.forReads([read], log.machine.versions, at) !== undefined) return undefined;
     const { machine } = log;
@@ -215,6 +226,11 @@ export class ShardReplica {
   /** Serves a request. Never rejects. */
   async serve(request: ShardRequest): Promise<ShardResponse> {
     try {
+      if (!this.isServing) {
+        // TX-46: a rescue waits for a replica that gives this reason.
+        if (request.kind === "reach" && this.consensus.status().isReplaying) throw new Error(REPLAYING);
+        await this.startServing();
+      }
       switch (request.kind) {
         case "commit":
           return this.#toResponse(await this.participate(request.request));
@@ -294,13 +310,10 @@ export class ShardReplica {
     const switching = this.#features.attemptFor(request.request);
     if (switching === undefined) return this.#submit(request);
     return switching.then(() => {
-      // Clients check the feature version before they send rows, so this replica lags, or an earlier release
-      // has moved the keys.
-      if (requiredVersion(request.request) > log.machine.featureVersion) {
-        throw new Error(
-          `Shard ${log.shard} accepts row-level changes only once all nodes have confirmed that they support them`,
-        );
-      }
+      // The client has the version from another replica, or from the former shard of its keys.
+      const required = requiredVersion(request.request);
+      if (required > log.machine.featureVersion)
+        throw new Error(`Shard ${log.shard} needs all nodes to confirm feature version ${required}`);
       return this.#submit(request);
     });
   }
@@ -308,8 +321,7 @@ export class ShardReplica {
   /** TB-30: only the shard knows the defaults of a table that a client writes without reading it. */
   #submit(certification: Certification): Promise<ShardStatus> {
     const { request } = certification;
-    const takesDefaults =
-      this.#options.log.machine.featureVersion >= DEFAULTS_VERSION && request.writes.length > 0;
+    const takesDefaults = request.writes.length > 0;
     return this.#certifications.submit(
       takesDefaults ? { ...certification, request: { ...request, takesDefaults } } : certification,
     );
@@ -342,33 +354,17 @@ export class ShardReplica {
     }
   }
 
-  /** TX-38: responds with the feature version. A shard without row-level changes first tries to switch. */
+  /** TX-38: responds with the feature version. Unless the request is passive, it first tries to raise it. */
   async #reportVersion({
     atLeast,
     epoch,
     isPassive,
   }: Extract<ShardRequest, { kind: "featureVersion" }>): Promise<ShardResponse> {
-    const { consensus, log } = this.#options;
-    if (atLeast !== undefined) {
-      await this.#features.raiseTo(atLeast);
-      await this.#features.attempt();
-      return { kind: "featureVersion", version: log.machine.featureVersion };
-    }
-    if (isPassive === true) {
-      await consensus.readBarrier();
-      return { kind: "featureVersion", version: log.machine.featureVersion };
-    }
-    const lacksRows = (): boolean => log.machine.featureVersion < ROWS_VERSION;
-    // At the start of a cluster this waits for a leader.
-    if (lacksRows()) await consensus.readBarrier();
+    const { log } = this.#options;
     const refusal = epoch === undefined ? undefined : log.machine.migration.refuse(epoch);
     if (refusal?.kind === "moved") return refusal;
-    if (lacksRows()) {
-      if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
-      await this.#features.attempt();
-    } else if (epoch !== undefined && consensus.status().isLeader) {
-      await this.#features.attempt();
-    }
+    if (atLeast !== undefined) await this.#features.raiseTo(atLeast);
+    else if (isPassive !== true) await this.#features.attempt();
     return { kind: "featureVersion", version: log.machine.featureVersion };
   }
 
@@ -658,13 +654,12 @@ export class ShardReplica {
     range,
     epoch,
     toldFrom,
-    supportsTables,
     takesPartitions,
     seeksMarkers,
   }: Extract<ShardRequest, { kind: "changes" }>): Promise<ShardResponse> {
     const { log, consensus, runtime, timeouts } = this.#options;
     const changesFrom = (from: CommitTimestamp) =>
-      changesAfter(log.machine, from, range, epoch, toldFrom, supportsTables, takesPartitions);
+      changesAfter(log.machine, from, range, epoch, toldFrom, takesPartitions);
     const markersAt = (upTo: CommitTimestamp): ShardResponse | undefined =>
       seeksMarkers && hasMarkersAt(log.machine, range, upTo)
         ? { kind: "changes", commits: [], upTo, hasMarkers: true }

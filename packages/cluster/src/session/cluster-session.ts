@@ -174,6 +174,6 @@ export class ClusterSession {
    * ```
    */
   watch(options: ClusterWatchOptions = {}): ClusterWatch {
-    return new ClusterWatch(this.#host.shards, options, this.#host.runtime);
+    return new ClusterWatch(this.#host.shards, options);
   }
 }

@@ -27,7 +27,6 @@ import type { KeyTable } from "../placement/placement.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator, LocalValue, Prediction } from "../ports/shard-access.ts";
 import type { AdvisoryLockTable } from "../replica/locks/advisory-lock-table.ts";
-import { PREPARED_KEYS_VERSION, TABLES_VERSION } from "../shard/feature-versions.ts";
 import type { ReadRequest } from "../shard/read.ts";
 import { type FoundCells, type FoundRows, findCells } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
@@ -40,13 +39,11 @@ import { orOtherCopy } from "./partitions/silent-shards.ts";
 import { holds, KeysMoved, type Part, partitionedBy, partOf } from "./parts.ts";
 import { ReadBaselines } from "./read-baselines.ts";
 import { isPresent, ReadLog, type SeenKey, toSeen } from "./read-log.ts";
-import { probeVersion, reportedFeatures, type VersionRequest, versionOfOwner } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
-import { RowRequests } from "./row-requests.ts";
+import { RowRequests, withFormat } from "./row-requests.ts";
 import type { GuardLog } from "./rules/guard-log.ts";
 import type { Transact } from "./rules/ruled-upload.ts";
 import type { SeenTimes } from "./seen-times.ts";
-import { featuresOf, type ShardFeatures } from "./shard-features.ts";
 import { CurrentSnapshot } from "./snapshots/current-snapshot.ts";
 import { coversReads, coversWrites, type FreshSnapshot } from "./snapshots/fresh-snapshot.ts";
 import { SnapshotLease } from "./snapshots/lease-renewal.ts";
@@ -104,8 +101,6 @@ export interface ClusterStateOptions extends StaleOptions {
   readonly observed: CommitTimestamp;
   /** The snapshot is at or above this reading of the clock as well. */
   readonly since: CommitTimestamp;
-  /** Commits up to here preceded the transaction, unless a clock is wrong. */
-  readonly beforeStart: CommitTimestamp;
   readonly start: TransactionStart;
   /** Whether `transact` runs the transaction, and runs the body again after a retry. */
   readonly isManaged: boolean;
@@ -147,7 +142,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
   readonly reads: ReadLog;
   readonly writes = new WriteSet<WriteIntent>();
   snapshot: CommitTimestamp | undefined = undefined;
-  readonly beforeStart: CommitTimestamp;
   readonly start: TransactionStart;
   readonly lease: SnapshotLease;
   /** Only under read committed. */
@@ -200,7 +194,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.reads = new ReadLog(host.shards.placement);
     this.#options = options;
     this.id = options.id;
-    this.beforeStart = options.beforeStart;
     this.isolation = options.isolation;
     this.consistency = options.consistency;
     this.isReadOnly = options.isReadOnly;
@@ -276,8 +269,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     this.baselines?.noteOwnRead(key);
     const { value } = await this.committed(key, isLookup);
     // The key and the definition decide how the rows are merged.
-    const mayHaveKey = value !== undefined && (await this.takesRows(key)) && this.supportsTables(key);
-    return applyIntent(intent, mayHaveKey ? await this.tables.withMetadata(key, value) : value);
+    return applyIntent(intent, await this.tables.withMetadata(key, value));
   }
 
   /**
@@ -359,13 +351,8 @@ export class ClusterState extends ScopedState<ClusterHost> {
   /** Unlike `committed`, it does not add the key to the read set. */
   fetchKey(key: string, needsValue = true): Promise<SeenKey> {
     return this.atOwner(key, async (part) => {
-      const { consistency, host, isolation } = this;
       this.confinement?.checkRead(key);
-      const probe = needsValue || consistency === "available" ? undefined : probeVersion(host, part.shard);
-      // Weaker reads must not wait for a quorum. Without a snapshot, later reads must not overtake this one.
-      if (probe !== undefined && consistency === "strict" && isolation !== "read-committed") await probe;
-      const omitsLargeValues =
-        (!needsValue && reportedFeatures(host.shards, part.shard).omittedValues) || undefined;
+      const omitsLargeValues = !needsValue || undefined;
       const { entries } = await this.fetch(part, { keys: [key], ranges: [], omitsLargeValues });
       if (entries[0]!.isOmitted && this.isFresh && this.reads.requests === 1) this.freshKey = key;
       return toSeen(part.shard, entries[0]!);
@@ -496,10 +483,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     const isNewest = this.isolation === "read-committed";
     const known = isNewest ? undefined : this.reads.rows.get(table, keyColumn, row);
     if (known !== undefined || (!isNewest && this.reads.getWhole(table) !== undefined)) return known;
-    if (this.supportsTables(table)) return this.#fetchRow(table, keyColumn, row, isLookup);
-    return this.takesRows(table).then((takesRows) =>
-      takesRows ? this.#fetchRow(table, keyColumn, row, isLookup) : undefined,
-    );
+    return this.#fetchRow(table, keyColumn, row, isLookup);
   }
 
   #fetchRow(
@@ -508,12 +492,11 @@ export class ClusterState extends ScopedState<ClusterHost> {
     row: KeyValue,
     isLookup: boolean,
   ): MaybePromise<SeenRow | undefined> {
-    const query = this.supportsTables(key) ? "" : undefined;
-    return andThen(this.fetchCells({ key, keyColumn, rows: [row], query }), (response) => {
+    return andThen(this.fetchCells({ key, keyColumn, rows: [row], query: "" }), (response) => {
       const { found, version } = response;
       // The table has no such column, or a key is duplicated. Reading the whole table shows which.
       if (found === undefined && version > 0) return undefined;
-      const metadata = found && query !== undefined ? this.tables.note(response, found.schema) : undefined;
+      const metadata = found && this.tables.note(response, found.schema);
       // Each response with nested columns has its own schema, to which the row type would be bound again.
       const columns = metadata !== undefined && doRowsFit(metadata.schema, found!.schema) ? metadata : found;
       const seen = { version, found: columns && { schema: columns.schema, cells: found!.rows[0] } };
@@ -544,7 +527,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     }
     const prefetched = this.prefetch?.row(read);
     if (prefetched !== undefined) this.lease.noteRead();
-    const fetched = prefetched ?? this.fetchRows(this.withFormat(read));
+    const fetched = prefetched ?? this.fetchRows(withFormat(read));
     return fetched.then((found) => withCells(found, this.host));
   }
 
@@ -567,7 +550,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
     )
       return undefined;
     if (this.consistency === "snapshot") return this.#adoptLocally(read);
-    if (shards.isLocal?.(shard) !== true || (this.isReadOnly && !this.#mayBeFresh(shard))) return undefined;
+    if (shards.isLocal?.(shard) !== true || (this.isReadOnly && !this.#wantsFresh)) return undefined;
     this.#localStart = new LocalStart(() => {
       if (this.reads.requests > 0) return undefined;
       if (!this.isReadOnly) return this.#adoptLocally(read);
@@ -598,14 +581,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return isStrict && this.snapshot === undefined && (this.isReadOnly || this.confinement === undefined);
   }
 
-  /** Like `#wantsFresh`, if the shard is also known to serve such a snapshot. */
-  #mayBeFresh(shard: number): boolean {
-    if (!this.#wantsFresh) return false;
-    // Later transactions gain by the response.
-    void probeVersion(this.host, shard, PREPARED_KEYS_VERSION);
-    return reportedFeatures(this.host.shards, shard).preparedKeys;
-  }
-
   /** TX-71: whether all that it has read was the newest at one moment after it began. */
   get isWithinFresh(): boolean {
     return this.#fresh?.some((each) => this.#isWithin(each)) === true;
@@ -618,7 +593,6 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async confirmFresh(): Promise<boolean> {
     const taken = this.#unconfirmed;
     if (taken === undefined || !this.#isWithin(taken)) return false;
-    if (!reportedFeatures(this.host.shards, taken.part.shard).preparedKeys) return false;
     await this.current.fetchLimit(taken.part);
     return this.start.isIncluded(taken.part, taken.at) && this.#isWithin(taken);
   }
@@ -665,46 +639,12 @@ export class ClusterState extends ScopedState<ClusterHost> {
     return this.snapshot !== undefined && !this.#checksReads;
   }
 
-  /** The read with the shortest format of rows that its shard knows. */
-  withFormat(read: RowsRead, shard = this.host.shards.placement.shardOf(read.key)): RowsRead {
-    const { nestedRecords, records, shortSchema } = reportedFeatures(this.host.shards, shard);
-    return {
-      ...read,
-      takesRecords: records || undefined,
-      takesShortSchema: shortSchema || undefined,
-      takesNestedRecords: nestedRecords || undefined,
-    };
-  }
-
   async fetchRows(read: RowsRead): Promise<FoundRows> {
     this.confinement?.checkRead(read.key, read);
     this.#rowRequests ??= new RowRequests((part, request) => this.fetch(part, request));
     const found = await this.atOwner(read.key, (part) => this.#rowRequests!.read(part, read));
     this.followKeys();
     return found;
-  }
-
-  /** Whether the shard of `key` accepts row-level changes. */
-  async takesRows(key: string): Promise<boolean> {
-    this.checkConfinement(key);
-    // The request may need a quorum, which a stale read must not wait for (TX-34).
-    if (this.consistency === "available") return this.#reportedFeatures(key).rows;
-    return featuresOf(await this.versionOf(key, { wanted: TABLES_VERSION })).rows;
-  }
-
-  /** The feature version of the shard that owns a key. */
-  versionOf(key: string, request: VersionRequest): Promise<number> {
-    const { host } = this;
-    return this.waitFor(host.shards.placement.shardOf(key), versionOfOwner(host, key, request));
-  }
-
-  /** Whether the shard of `key` has reported that it stores table definitions and matches columns by name. */
-  supportsTables(key: string): boolean {
-    return this.#reportedFeatures(key).tables;
-  }
-
-  #reportedFeatures(key: string): ShardFeatures {
-    return reportedFeatures(this.host.shards, this.host.shards.placement.shardOf(key));
   }
 
   get rules(): TransactionRules {
@@ -856,11 +796,7 @@ export class ClusterState extends ScopedState<ClusterHost> {
   async read(part: Part, request: ReadRequest, time: ReadTime, check?: ReadCheck): Promise<ReadResponse> {
     const { epoch, shard } = part;
     const isFirst = this.reads.requests++ === 0;
-    const wantsFresh = check === undefined && this.#wantsFresh;
-    const probe = wantsFresh ? probeVersion(this.host, shard, PREPARED_KEYS_VERSION) : undefined;
-    // Otherwise the first transaction of each client would be validated.
-    if (probe !== undefined) await this.#track(probe);
-    const namesPrepared = wantsFresh && reportedFeatures(this.host.shards, shard).preparedKeys;
+    const namesPrepared = check === undefined && this.#wantsFresh;
     const isFresh =
       namesPrepared || check !== undefined || (this.isReadOnly && this.consistency === "strict" && isFirst);
     const sent = { kind: "read", time, isFresh, request, epoch } as const;

@@ -76,6 +76,7 @@ import { Confinement } from "./confinement.ts";
 import { isMarker, valueOfTable } from "./partitions/table-values.ts";
 import { Prefetch } from "./prefetch.ts";
 import { isPresent } from "./read-log.ts";
+import { withFormat } from "./row-requests.ts";
 import { loadByRules, refuseUnchecked } from "./rules/ruled-upload.ts";
 import type { RescueReport } from "./snapshots/rescue-report.ts";
 import { queueRows } from "./tables/added-rows.ts";
@@ -83,7 +84,7 @@ import { ClusterTables } from "./tables/cluster-tables.ts";
 import { describeOwnTable } from "./tables/describe-table.ts";
 import { listTables } from "./tables/list-tables.ts";
 import { ownMetadata } from "./tables/own-metadata.ts";
-import { prepareDefinition, requireDefinitions } from "./tables/own-tables.ts";
+import { prepareDefinition } from "./tables/own-tables.ts";
 import { shardBatches } from "./tables/shard-batches.ts";
 import { declaredValue, putOf } from "./tables/whole-writes.ts";
 import type { Upload } from "./uploads/upload.ts";
@@ -166,7 +167,7 @@ export class ClusterTransaction
   /** @internal */
   readAhead(accesses: readonly RemoteAccess[]): void {
     const state = this.#state;
-    const reads = accesses.flatMap(({ read }) => (read ? state.withFormat(read as RowsRead) : []));
+    const reads = accesses.flatMap(({ read }) => (read ? withFormat(read as RowsRead) : []));
     state.prefetch = new Prefetch(state, [], reads, undefined);
   }
 
@@ -406,8 +407,7 @@ export class ClusterTransaction
     const put = putOf(state, key, declaredValue(key, batch, definition), options);
     return state.writeBy(key, ruled, () => {
       drop();
-      if (definition === undefined) put();
-      else void state.operations.modify(() => requireDefinitions(state, key), put);
+      put();
     });
   }
 
@@ -523,8 +523,8 @@ export class ClusterTransaction
    * ```ts
    * await client.transact((tx) => tx.defineTable("orders", Order));
    * ```
-   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`; ClusterError `KHONSU_STORAGE_FORMAT` while the cluster has
-   *   nodes of earlier releases. The commit rejects with `KHONSU_CONSTRAINT_VIOLATED` for a duplicate.
+   * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`. The commit rejects with `KHONSU_CONSTRAINT_VIOLATED` for a
+   *   duplicate.
    */
   override defineTable<R extends object, K extends keyof R & string, Key, I extends string>(
     key: string,
@@ -588,7 +588,6 @@ export class ClusterTransaction
       checkTableKey(key);
       const { change, isOfRules, ruled } = changeOf();
       const prepare = async () => {
-        await requireDefinitions(state, key);
         const metadata = await ownMetadata(state, key);
         if (!isOfRules && !needsRules(metadata)) return prepareDefinition(state, key, change, metadata);
         await ruled(state.rules);

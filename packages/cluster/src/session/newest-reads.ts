@@ -1,13 +1,13 @@
 /** Reads of the newest committed state. They neither take nor use the snapshot, and are not recorded. */
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
+import type { ShardClient } from "../ports/shard-access.ts";
 import type { ReadRequest } from "../shard/read.ts";
 import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { PointRead, RowsRead } from "../shard/transaction.ts";
 import type { ReadResponse } from "./first-reads.ts";
 import { KeysMoved, type Part, partOf } from "./parts.ts";
 import { type SeenKey, toSeen } from "./read-log.ts";
-import type { ShardClient } from "./reported-versions.ts";
 
 /** What these reads need from a transaction. */
 export interface ShardRequester {

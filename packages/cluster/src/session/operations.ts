@@ -34,7 +34,6 @@ import type {
   RowsStep,
   MergeStep as SentStep,
 } from "../shard/transaction.ts";
-import type { ShardFeatures } from "./shard-features.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
 /** Each run may cost an Arrow stream. More are grouped, which changes the order of new rows. */
@@ -60,7 +59,6 @@ export function toRowsOperation(
   { isReadBack, policy }: WriteIntent,
   step: AddedRows | ClientRows,
   baseline: Baseline,
-  features: ShardFeatures,
   encoded?: readonly EncodedGroup[],
 ): RowsOperation {
   if (!(step instanceof ClientRows)) {
@@ -68,21 +66,20 @@ export function toRowsOperation(
     const steps = [{ put: encode(step.rows), deleted: undefined, onConflict, baseline, isReadBack }];
     return { kind: "rows", keyColumn: step.keyColumn!, steps, isDefaultKey: step.isDefaultKey || undefined };
   }
-  const supportsTables = features.tables;
   const groups = encoded?.map(({ changes }) => changes) ?? groupsOf(step);
   const steps = groups.map((changes, number): RowsStep => {
     const first = changes[0]!;
     // A step either puts rows or deletes them.
     const isDeletion = first.cells === undefined;
-    const bytes = encoded?.[number]?.bytes ?? encodeGroup(step, changes, features);
+    const bytes = encoded?.[number]?.bytes ?? encodeGroup(step, changes);
     return {
       put: isDeletion ? undefined : bytes,
       deleted: isDeletion ? bytes : undefined,
       onConflict: first.onConflict,
       baseline: (first.baselines?.row as Baseline) ?? baseline,
       isReadBack: isReadBack || first.isReadBack,
-      isPartial: supportsTables || undefined,
-      isNew: (supportsTables && !isDeletion && first.isNew) || undefined,
+      isPartial: true,
+      isNew: (!isDeletion && first.isNew) || undefined,
     };
   });
   return { kind: "rows", keyColumn: step.keyColumn, steps };
@@ -97,11 +94,9 @@ export function toPartialOperation(
   { isReadBack }: WriteIntent,
   buffer: ClientRows,
   table: TableMetadata | undefined,
-  features: ShardFeatures,
 ): RowsOperation | undefined {
   const { keyColumn, rows, schema } = buffer;
-  if (!features.partialRecords || table?.definition === undefined || rows.length > ROW_WRITES_MAX)
-    return undefined;
+  if (table?.definition === undefined || rows.length > ROW_WRITES_MAX) return undefined;
   if (!isSameKeyName(table.keyColumn, keyColumn) || !doRowsFit(table.schema, schema)) return undefined;
   const defaulted = sqlDefaultPositions(table.schema);
   const inKey = schema.names.indexOf(table.definition.key[0]!);
@@ -118,21 +113,19 @@ export function toPartialOperation(
       keys.push(row.key);
     }
   }
-  const put = RowList.encodePartial(schema, puts, features.nestedRecords);
+  const put = RowList.encodePartial(schema, puts, true);
   if (put === undefined) return undefined;
   rememberList(put, RowList.ofEncoded(put, puts, { keyColumn, keys }));
   const common = { onConflict: "fail", baseline: "snapshot", isReadBack, isPartial: true } as const;
   const steps: RowsStep[] = [{ put, deleted: undefined, ...common }];
   if (deletions.length > 0)
-    steps.push({ put: undefined, deleted: encodeGroup(buffer, deletions, features), ...common });
+    steps.push({ put: undefined, deleted: encodeGroup(buffer, deletions), ...common });
   return { kind: "rows", keyColumn, steps };
 }
 
-function encodeGroup(step: ClientRows, changes: readonly PendingRow[], features: ShardFeatures): Uint8Array {
+function encodeGroup(step: ClientRows, changes: readonly PendingRow[]): Uint8Array {
   const projected = step.project(changes);
-  const record = features.records
-    ? RowList.encode(projected.schema, projected.rows, features.shortSchema, features.nestedRecords)
-    : undefined;
+  const record = RowList.encode(projected.schema, projected.rows, true, true);
   return record ?? encode(batchOfProjected(projected));
 }
 
@@ -142,13 +135,13 @@ interface EncodedGroup {
 }
 
 /** Encodes the rows for `toRowsOperation`, if there are more than `STEP_ROWS`. */
-export function* encodingGroups(step: ClientRows, features: ShardFeatures): Steps<EncodedGroup[]> {
+export function* encodingGroups(step: ClientRows): Steps<EncodedGroup[]> {
   const encoded: EncodedGroup[] = [];
   for (const changes of groupsOf(step)) {
     yield;
     // The order of a dictionary would depend on the slices.
     if (changes.length <= STEP_ROWS || hasDictionaries(step.project([changes[0]!]).schema)) {
-      encoded.push({ changes, bytes: encodeGroup(step, changes, features) });
+      encoded.push({ changes, bytes: encodeGroup(step, changes) });
       continue;
     }
     const batches: RecordBatch[] = [];
@@ -213,8 +206,8 @@ export function runsOf(buffer: ClientRows, areAlike?: typeof conflictAlike): Pen
   return runs;
 }
 
-export function deletesRows(step: MergeStep, supportsTables: boolean): boolean {
-  const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || (isNew && supportsTables);
+function deletesRows(step: MergeStep): boolean {
+  const deletes = ({ cells, isNew }: PendingRow) => cells === undefined || isNew;
   return step instanceof ClientRows && step.rows.some(deletes);
 }
 
@@ -226,12 +219,10 @@ export function deletesRows(step: MergeStep, supportsTables: boolean): boolean {
  */
 export function toMerge(
   steps: readonly MergeStep[],
-  features: ShardFeatures,
   isWhole: boolean,
   columns: Uint8Array | undefined,
 ): KeyOperation | undefined {
-  const supportsTables = features.tables;
-  if (steps.some((step) => deletesRows(step, supportsTables))) return undefined;
+  if (steps.some(deletesRows)) return undefined;
   const sent = steps.flatMap((step, i): SentStep | SentStep[] => {
     const { keyColumn } = step;
     if ("change" in step) return { ...encodeTableChange(step.change), keyColumn };
@@ -241,13 +232,12 @@ export function toMerge(
         keyColumn,
         isDefaultKey: (i === 0 && step.isDefaultKey) || undefined,
       };
-    const isPartial = supportsTables || undefined;
     const runs = runsOf(step);
     return (runs.length > RUNS_MAX ? groupsOf(step) : runs).map((run, number) => ({
       rows: encode(batchOfProjected(step.project(run))),
       keyColumn,
-      isPartial,
-      isContinued: (number > 0 && features.mixedRows) || undefined,
+      isPartial: true,
+      isContinued: number > 0 || undefined,
     }));
   });
   if (columns !== undefined) sent.unshift({ ...sent[0]!, rows: columns });

@@ -10,8 +10,7 @@ import type { FoundRows } from "../shard/tables/table-queries.ts";
 import type { RowsRead } from "../shard/transaction.ts";
 import type { ClusterState, PrefetchedReads } from "./cluster-state.ts";
 import type { SeenKey } from "./read-log.ts";
-import { reportedFeatures } from "./reported-versions.ts";
-import { READS_MAX } from "./row-requests.ts";
+import { READS_MAX, withFormat } from "./row-requests.ts";
 
 const KEYS_MAX = 64;
 
@@ -72,10 +71,10 @@ function isSameRead(a: RowsRead, b: RowsRead): boolean {
 export function rowsToPrefetch(former: ClusterState): readonly RowsRead[] {
   // A prefetch takes the snapshot early. That may have caused the conflict, if the body reads late.
   if (former.isolation === "read-committed" || former.prefetch?.hasRows) return [];
-  const tables = former.reads.rows.of((key) => former.supportsTables(key)) ?? [];
+  const tables = former.reads.rows.of(() => true) ?? [];
   if (tables.reduce((count, { rows }) => count + rows.length, 0) > READS_MAX) return [];
   return tables.flatMap(({ key, keyColumn, rows }) =>
-    rows.map((row) => former.withFormat({ key, keyColumn, rows: [row], query: "" })),
+    rows.map((row) => withFormat({ key, keyColumn, rows: [row], query: "" })),
   );
 }
 
@@ -84,7 +83,7 @@ export function prefetchWithLock(
   former: ClusterState,
   rows: readonly RowsRead[],
 ): AdvisoryLockRequest["prefetch"] {
-  if (rows.length === 0 || !reportedFeatures(former.host.shards, LOCK_SHARD).lockReads) return undefined;
+  if (rows.length === 0) return undefined;
   const epoch = former.followKeys()?.epochOf(LOCK_SHARD);
   return former.reads.shards().every((shard) => shard === LOCK_SHARD) ? { rows, epoch } : undefined;
 }

@@ -8,8 +8,8 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import type { WriteSet } from "@khonsu/core/transactions";
 import type { KeyValue } from "@khonsu/core/values";
 import type { KeyTable } from "../placement/placement.ts";
+import type { ShardClient } from "../ports/shard-access.ts";
 import { type Basis, isPresent, type ReadLog, type SeenKey } from "./read-log.ts";
-import type { ShardClient } from "./reported-versions.ts";
 import type { SeenRow } from "./row-reads.ts";
 import { type Intent, replacesRows, type WriteIntent } from "./write-intent.ts";
 

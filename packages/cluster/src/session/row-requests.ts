@@ -44,3 +44,8 @@ export class RowRequests {
     return request;
   }
 }
+
+/** The read, for a response with the shortest format of rows. */
+export function withFormat(read: RowsRead): RowsRead {
+  return { ...read, takesRecords: true, takesShortSchema: true, takesNestedRecords: true };
+}

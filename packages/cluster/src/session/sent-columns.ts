@@ -6,8 +6,8 @@ import type { ClusterState } from "./cluster-state.ts";
 import type { MergeStep } from "./write-intent.ts";
 
 /** A null for a column that the table lacks has to replace the value that a concurrent commit gives it. */
-export function withNulls<S extends MergeStep>(tx: ClusterState, key: string, step: S): S | ClientRows {
-  if (!(step instanceof ClientRows) || !tx.supportsTables(key)) return step;
+export function withNulls<S extends MergeStep>(tx: ClusterState, step: S): S | ClientRows {
+  if (!(step instanceof ClientRows)) return step;
   return step.withNullColumns((row) => needsNulls(tx, row));
 }
 
@@ -33,7 +33,7 @@ export function newTableColumns(
     return undefined;
   const puts = step.rows.filter(({ cells }) => cells !== undefined);
   const [first] = puts;
-  if (first === undefined || !tx.supportsTables(key)) return undefined;
+  if (first === undefined) return undefined;
   const wasFound = tx.tables.known(key) !== undefined;
   const isUniform = sent === step && puts.every((row) => step.haveSameColumns(first, row));
   if (isUniform && wasFound) return undefined;

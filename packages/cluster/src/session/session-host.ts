@@ -164,7 +164,6 @@ export class SessionHost implements ClusterHost {
       policy: mergePolicy(DEFAULT_POLICY, options),
       observed: this.observed,
       since: isSnapshot || attempt.needsRecentSnapshot ? beforeStart : BEFORE_ANY,
-      beforeStart,
       start: attempt.start ?? new TransactionStart(this.runtime),
       isManaged,
       certifiesReads: attempt.certifiesReads,

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
 import type { ShardRequest } from "../ports/messages.ts";
 import type { CommitCoordinator, ShardAccess } from "../ports/shard-access.ts";
+import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import type { ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
 import { ClusterSession } from "./cluster-session.ts";
@@ -16,7 +17,7 @@ test("a read that is answered during the commit, as after a split, does not make
   const shards = {
     placement: { shardCount: 2, shardOf: (key: string) => (key === "a" ? 0 : 1) },
     async ask(shard: number, request: ShardRequest) {
-      if (request.kind === "featureVersion") return { kind: "featureVersion", version: 1 };
+      if (request.kind === "featureVersion") return { kind: "featureVersion", version: LATEST_VERSION };
       if (request.kind === "identities") {
         if (shard === 1) late.resolve();
         await runtime.pass(0);

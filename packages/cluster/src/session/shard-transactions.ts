@@ -1,9 +1,8 @@
 import type { MaybePromise } from "@khonsu/core";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { ClientRows, definitionOf, encodeDefinition, ownKeyOf } from "@khonsu/core/tables";
+import { ClientRows, definitionOf, encodeDefinition } from "@khonsu/core/tables";
 import type { StoredValue } from "@khonsu/core/values";
-import { DECLARED_KEYS_VERSION, MIXED_ROWS_VERSION } from "../shard/feature-versions.ts";
 import {
   type Baseline,
   byCodeUnits,
@@ -24,25 +23,17 @@ import {
   toPut,
   toRowsOperation,
 } from "./operations.ts";
-import { hasRaisedVersion, refreshVersion, reportedFeatures } from "./reported-versions.ts";
+import { declaresKeys, learnVersion } from "./reported-versions.ts";
 import { guardsToSend } from "./rules/guard-log.ts";
 import { newTableColumns, withNulls } from "./sent-columns.ts";
-import {
-  applyIntent,
-  defaultKeyStep,
-  intentOf,
-  onlyRowsOf,
-  rowStepOf,
-  stepsOf,
-  type WriteIntent,
-} from "./write-intent.ts";
+import { applyIntent, onlyRowsOf, rowStepOf, stepsOf, type WriteIntent } from "./write-intent.ts";
 
 /**
  * The part of a transaction that each participant certifies: the writes, and under serializable also the
  * reads.
  */
 export async function shardTransactions(attempt: CommitAttempt): Promise<Map<number, ShardTransaction>> {
-  const { namesViolations, tx } = attempt;
+  const { tx } = attempt;
   const { clock, shards } = tx.host;
   const keys = tx.followKeys();
   const placement = keys ?? shards.placement;
@@ -64,15 +55,11 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
     tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
   const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
-    if (intents.length > 0 && !reportedFeatures(shards, shard).declaredKeys) {
-      // TB-34: only a client's first commits wait for the version, since a node that is down for its upgrade
-      // delays the response.
-      if (hasRaisedVersion(shards, shard)) refreshVersion(tx.host, shard, DECLARED_KEYS_VERSION);
-      else await tx.versionOf(intents[0]!.key, { wanted: DECLARED_KEYS_VERSION });
-    }
+    const learning = intents.length > 0 ? learnVersion(tx.host, shard) : undefined;
+    if (learning !== undefined) await tx.waitFor(shard, learning);
     const made = intents.map((intent) => {
       const write = toWrite(attempt, intent, shard);
-      return intent.policy.onConflict === "append" ? withOwnMergeKey(tx, write, shard) : write;
+      return intent.policy.onConflict === "append" ? andThen(write, withOwnMergeKey) : write;
     });
     const writes = made.some((write) => write instanceof Promise)
       ? await Promise.all(made)
@@ -86,10 +73,6 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
   const requests = new Map<number, ShardTransaction>();
   for (const [shard, intents] of byShard) {
     const writes = writesByShard.get(shard)!;
-    const rows = tx.reads.rowsOf(shard);
-    // Other transactions keep the encoding that every release reads.
-    const isPlain = !namesViolations && rows === undefined && writes.every(isOfWholeValue);
-    const features = reportedFeatures(shards, shard);
     const request: ShardTransaction = {
       isolation: tx.isolation,
       snapshot,
@@ -97,7 +80,7 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
       observed: tx.observed,
       reads: isSerializable ? tx.reads.readsOf(shard) : [],
       ranges: isSerializable ? tx.reads.rangesOf(shard) : [],
-      rows: isSerializable ? rows : undefined,
+      rows: isSerializable ? tx.reads.rowsOf(shard) : undefined,
       writes,
       readBack: intents.some(isReadBack)
         ? intents
@@ -106,8 +89,8 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
             .sort()
         : [],
       epoch: keys?.epochOf(shard),
-      supportsTables: features.tables && !isPlain ? true : undefined,
-      declaresKeys: (features.declaredKeys && writes.length > 0) || undefined,
+      supportsTables: true,
+      declaresKeys: (declaresKeys(shards, shard) && writes.length > 0) || undefined,
     };
     requests.set(shard, guards?.has(shard) ? { ...request, guards: guards.get(shard) } : request);
   }
@@ -116,29 +99,13 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
 
 const isReadBack = (write: WriteIntent): boolean => write.isReadBack;
 
-function isOfWholeValue({ definition, onConflict, operation: { kind } }: Write): boolean {
-  return (
-    definition === undefined &&
-    kind !== "rows" &&
-    kind !== "merge" &&
-    (kind !== "put" || onConflict !== "append")
-  );
-}
-
 /** Most writes need no request to a shard, and then no promise. An error is a rejection in either case. */
 function toWrite(attempt: CommitAttempt, write: WriteIntent, shard: number): MaybePromise<Write> {
-  const { tx } = attempt;
-  const { intent, key } = write;
+  const { intent } = write;
   try {
     if (intent.kind === "ensure") return withBaseline(attempt, write, intent, shard);
     if (intent.kind !== "merge") return toWholeWrite(attempt, write, applyIntent(intent, undefined), shard);
-    const isKnown = reportedFeatures(tx.host.shards, shard).ownKey;
-    if (isKnown) return toMergeWrite(attempt, write, shard, true);
-    return tx
-      .takesRows(key)
-      .then(async (takesRows) =>
-        toMergeWrite(attempt, await withClientKey(tx, write, shard), shard, takesRows),
-      );
+    return toMergeWrite(attempt, write, shard);
   } catch (error) {
     return Promise.reject(error);
   }
@@ -163,50 +130,30 @@ function toWholeWrite(
       : isResolvable(write)
         ? write
         : failing(write);
-  return andThen(own !== undefined || tx.tables.keepsDefinitions(write.key), (isKept) =>
-    andThen(withBaseline(attempt, based, toPut(value), shard), (put) =>
-      isKept ? { ...put, definition: own === undefined ? "" : encodeDefinition(own) } : put,
-    ),
-  );
+  const definition = own === undefined ? "" : encodeDefinition(own);
+  return andThen(withBaseline(attempt, based, toPut(value), shard), (put) => ({ ...put, definition }));
 }
 
-function toMergeWrite(
-  attempt: CommitAttempt,
-  given: WriteIntent,
-  shard: number,
-  takesRows: boolean,
-): MaybePromise<Write> {
+function toMergeWrite(attempt: CommitAttempt, given: WriteIntent, shard: number): MaybePromise<Write> {
   const { tx } = attempt;
   const { intent, key, basis } = given;
-  const step = takesRows ? rowStepOf(given) : undefined;
-  const features = reportedFeatures(tx.host.shards, shard);
+  const step = rowStepOf(given);
   if (step instanceof ClientRows && given.isEnsured !== true && attempt.sendsPartialRecords) {
-    const operation = toPartialOperation(given, step, tx.tables.known(key), features);
+    const operation = toPartialOperation(given, step, tx.tables.known(key));
     if (operation !== undefined) return writeOf(given, operation, undefined);
   }
   const first = step ?? stepsOf(intent)[0]!;
-  const sent = withNulls(tx, key, first);
+  const sent = withNulls(tx, first);
   const columns = newTableColumns(tx, key, first, sent);
-  const takesColumns = features.mixedRows;
-  if (!takesColumns && (columns !== undefined || step === undefined))
-    refreshVersion(tx.host, shard, MIXED_ROWS_VERSION);
-  const isByRow =
-    step !== undefined &&
-    given.isEnsured !== true &&
-    // An earlier shard can create a table from such rows only in a merge.
-    (columns === undefined || takesColumns || tx.tables.known(key) !== undefined);
-  if (isByRow) {
+  if (step !== undefined && given.isEnsured !== true) {
     // Rows that were read have their own baselines, so the basis of the whole write does not apply.
     const hasOwnBaselines = step === onlyRowsOf(intent) && typeof basis === "number";
     return andThen(hasOwnBaselines ? undefined : baselineOf(attempt, given, shard), (baseline) => {
       const isLarge = sent instanceof ClientRows && sent.rows.length > STEP_ROWS;
-      return andThen(
-        isLarge ? inSlices(tx.host.runtime, encodingGroups(sent, features)) : undefined,
-        (encoded) => {
-          const operation = toRowsOperation(given, sent as typeof step, baseline, features, encoded);
-          return writeOf(given, columns && takesColumns ? { ...operation, columns } : operation, undefined);
-        },
-      );
+      return andThen(isLarge ? inSlices(tx.host.runtime, encodingGroups(sent)) : undefined, (encoded) => {
+        const operation = toRowsOperation(given, sent as typeof step, baseline, encoded);
+        return writeOf(given, columns ? { ...operation, columns } : operation, undefined);
+      });
     });
   }
   // The policies of single rows resolve no conflict of an `ensure`, or of other rows.
@@ -214,8 +161,8 @@ function toMergeWrite(
     given.isEnsured !== true && onlyRowsOf(intent)?.rows.every(({ onConflict }) => onConflict === "replace");
   const write = (step === undefined || replacesAll()) && isResolvable(given) ? given : failing(given);
   const isWhole = given.isEnsured === true && given.uploaded === undefined;
-  const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, key, each)));
-  const operation = toMerge(steps, features, isWhole, columns);
+  const steps = stepsOf(intent).map((each, i) => (i === 0 ? sent : withNulls(tx, each)));
+  const operation = toMerge(steps, isWhole, columns);
   if (operation !== undefined) return withBaseline(attempt, write, operation, shard);
   // This reads the key, on which the baseline then depends.
   const based = basis === "unread" ? { ...write, basis: undefined } : write;
@@ -244,35 +191,11 @@ function withBaseline(
   });
 }
 
-/** TX-44: the client chooses the key of an upsert unless the shard has reported that it can. */
-async function withClientKey(tx: ClusterState, write: WriteIntent, shard: number): Promise<WriteIntent> {
-  const { intent, key } = write;
-  const step = defaultKeyStep(intent);
-  if (step === undefined || reportedFeatures(tx.host.shards, shard).ownKey) return write;
-  const keyColumn = (await peekOwnKey(tx, key)) ?? step.keyColumn;
-  return { ...write, intent: intentOf(key, stepsOf(intent).with(0, { rows: step.rows, keyColumn })) };
-}
-
-async function peekOwnKey(tx: ClusterState, key: string): Promise<string | undefined> {
-  // Asking for the version again would delay commits while a node is down for its upgrade.
-  if (tx.supportsTables(key)) await tx.tables.peek(key);
-  return ownKeyOf(tx.tables.seen(key));
-}
-
 /** TX-44: a put that names no key column is merged by the table's own key, if `append` resolves it. */
-async function withOwnMergeKey(
-  tx: ClusterState,
-  made: Write | Promise<Write>,
-  shard: number,
-): Promise<Write> {
-  const write = await made;
-  const { baseline, key, mergeBy: by, operation } = write;
-  if (operation.kind !== "put" || baseline === undefined || by?.isRequired !== false) return write;
-  // This asks the shard for its version, unless that is known.
-  await tx.takesRows(key);
-  if (reportedFeatures(tx.host.shards, shard).ownKey)
-    return { ...write, mergeBy: { ...by, isDefaultKey: true } };
-  return { ...write, mergeBy: { ...by, keyColumn: (await peekOwnKey(tx, key)) ?? by.keyColumn } };
+function withOwnMergeKey(write: Write): Write {
+  const { baseline, mergeBy, operation } = write;
+  if (operation.kind !== "put" || baseline === undefined || mergeBy?.isRequired !== false) return write;
+  return { ...write, mergeBy: { ...mergeBy, isDefaultKey: true } };
 }
 
 /** One resolution applies to the whole key. It must not drop an `insert`, an `ensure` or a definition. */

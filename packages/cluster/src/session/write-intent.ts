@@ -106,12 +106,6 @@ export function withLastRows(
   return { kind: "put", value: value ?? emptyBatchOf(rows.schema), rows: new MergeOperation(key, rows) };
 }
 
-/** The first step, if it is an upsert that names no key column. A shard chooses only that key. */
-export function defaultKeyStep(intent: Intent | undefined): AddedRows | undefined {
-  const [step] = stepsOf(intent);
-  return isAddition(step) && step.isDefaultKey === true ? step : undefined;
-}
-
 /** A transaction that reads many rows back needs the same copy of each step, whose result is cached. */
 const copies = new WeakMap<MergeOperation, MergeOperation>();
 

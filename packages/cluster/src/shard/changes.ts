@@ -7,8 +7,6 @@
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
 import { isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
-import { TABLES_VERSION } from "./feature-versions.ts";
-import { forEarlierClient } from "./legacy/earlier-watches.ts";
 import type { EpochRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { ShardStateMachine } from "./state-machine.ts";
@@ -69,7 +67,6 @@ export function changesAfter(
   range: KeyRange,
   epoch?: number,
   toldFrom?: CommitTimestamp,
-  supportsTables = false,
   takesPartitions = false,
 ): ChangesResult {
   const refusal = shard.migration.refuse(epoch);
@@ -93,9 +90,8 @@ export function changesAfter(
       }
       commits.push({ timestamp, changes: [] });
     }
-    let change: ChangedKey =
+    const change: ChangedKey =
       toldFrom === undefined ? { key: version.key, value } : describe(version, toldFrom);
-    if (!supportsTables && shard.featureVersion >= TABLES_VERSION) change = forEarlierClient(change, value);
     commits.at(-1)!.changes.push(change);
     bytes += sizeOf(change);
     hasMarkers ||= takesPartitions && isMarker(version.key, value);
@@ -131,7 +127,7 @@ function describe(version: Version<ShardValue>, toldFrom: CommitTimestamp): Chan
   return { key, value: isReported ? undefined : value, rows };
 }
 
-/** The change without change records. The client of a watch needs batches, and may be of any release. */
+/** The change without change records. The client of a watch needs batches. */
 function inArrow({ deleted, keyColumn, put }: RowsChange, table: ShardValue): RowsChange {
   const convert = (bytes: Uint8Array) =>
     RowList.isRecord(bytes) ? encodeBatches([wholeRows(bytes, table)]) : bytes;

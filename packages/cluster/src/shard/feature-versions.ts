@@ -30,9 +30,6 @@ export const WIDENING_VERSION = 3;
 /** The feature version from which tables can be declared, and columns match by name. */
 export const TABLES_VERSION = WIDENING_VERSION;
 
-/** The feature version from which a transaction can upload its rows in pieces. */
-export const UPLOADS_VERSION = TABLES_VERSION;
-
 /** The feature version from which a definition may be strict, and so change the nullability of columns. */
 export const NULLABILITY_VERSION = 4;
 
@@ -48,9 +45,6 @@ export const HELD_ROWS_VERSION = 5;
 /** The feature version from which the rows of a `RowsStep` may be change records. */
 export const RECORDS_VERSION = HELD_ROWS_VERSION;
 
-/** The feature version from which a `build` entry announces the indexes of a large table. */
-export const BUILDS_VERSION = HELD_ROWS_VERSION;
-
 /** The feature version from which a change record may have a short schema. */
 export const SHORT_SCHEMA_VERSION = 6;
 
@@ -60,29 +54,17 @@ export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
 /** A node that knows this version also reads format 4 of its acceptor log. */
 export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
 
-/** A node that knows this version returns rows with an advisory lock. */
-export const LOCK_READS_VERSION = SHORT_SCHEMA_VERSION;
-
 /** The feature version from which rows with different columns can be one change of any table. */
 export const MIXED_ROWS_VERSION = 7;
 
-/** A node that knows this version leaves out large values if a read asks for that. */
-export const OMITTED_VALUES_VERSION = MIXED_ROWS_VERSION;
-
-/** A node that knows this version tells a read which commits preceded its transaction (TX-60, TX-61). */
-export const EARLIER_COMMITS_VERSION = 8;
-
 /** The feature version from which a change record may lack the cells that stay as they are (TX-66). */
-export const PARTIAL_RECORDS_VERSION = EARLIER_COMMITS_VERSION;
+export const PARTIAL_RECORDS_VERSION = 8;
 
 /** The feature version from which a checkpoint may store the newest rows of a table (TX-69). */
-export const SAVED_TABLES_VERSION = EARLIER_COMMITS_VERSION;
+export const SAVED_TABLES_VERSION = PARTIAL_RECORDS_VERSION;
 
 /** The feature version from which a table may have rules, and a transaction the guards for them (TB-23). */
-export const GUARDS_VERSION = EARLIER_COMMITS_VERSION;
-
-/** A watch may ask for the partitions of the tables in its range (PT-15). */
-export const WATCHED_PARTITIONS_VERSION = EARLIER_COMMITS_VERSION;
+export const GUARDS_VERSION = PARTIAL_RECORDS_VERSION;
 
 /** The feature version from which a reference may set only some of its columns to null (TB-24). */
 export const SET_NULL_VERSION = 9;
@@ -90,11 +72,14 @@ export const SET_NULL_VERSION = 9;
 /** The feature version from which a transaction may ask for the constant defaults of SQL (TB-30). */
 export const DEFAULTS_VERSION = SET_NULL_VERSION;
 
-/** A node that knows this version names the keys of prepared transactions if a read asks for them (TX-71). */
-export const PREPARED_KEYS_VERSION = SET_NULL_VERSION;
-
 /** The feature version from which a change record may have dictionaries, lists and structs (TX-52). */
 export const NESTED_RECORDS_VERSION = SET_NULL_VERSION;
+
+/**
+ * The lowest feature version at which a shard serves requests, which is the highest one of 0.5.0. Below it, a
+ * shard only replays its log (TX-38).
+ */
+export const SERVING_VERSION = SET_NULL_VERSION;
 
 /** The feature version from which a transaction can refuse to use or to leave a working key (TB-34). */
 export const DECLARED_KEYS_VERSION = 10;

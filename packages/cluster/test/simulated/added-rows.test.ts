@@ -1,7 +1,6 @@
 // Tests the key of an upsert that names none, and `ignore` beside an append, through sessions (TX-44, TX-45).
 
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
-import { LATEST_VERSION } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32, type RecordBatch, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -36,8 +35,8 @@ const append =
   (tx, key) =>
     tx.append(key, logins(rows));
 
-function withSession(version: number, run: (session: ClusterSession) => Promise<void>): Promise<void> {
-  return inCluster({ nodes: 1, shards: 1, featureVersionOf: () => version }, (cluster) =>
+function withSession(run: (session: ClusterSession) => Promise<void>): Promise<void> {
+  return inCluster({ nodes: 1, shards: 1 }, (cluster) =>
     cluster.runtime.settle(run(cluster.node(1).session())),
   );
 }
@@ -57,8 +56,8 @@ const UPSERTS: readonly (readonly [string, readonly Body[], Logins])[] = [
   ["before a named key", [upsert({ b: 7 }), upsert({ b: 8 }, "email")], { a: 7, b: 8 }],
 ];
 
-test.each([3, LATEST_VERSION])("an upsert goes by the primary key, at version %i", (version) =>
-  withSession(version, async (session) => {
+test("an upsert goes by the primary key", () =>
+  withSession(async (session) => {
     for (const [name, writes, expected] of UPSERTS) {
       for (const manner of ["blind", "read back", "declared"]) {
         const key = `${name}, ${manner}`;
@@ -71,11 +70,10 @@ test.each([3, LATEST_VERSION])("an upsert goes by the primary key, at version %i
         expect(await session.transact((tx) => read(tx, key)), key).toEqual(expected);
       }
     }
-  }),
-);
+  }));
 
 test("in a table without a primary key a named key column applies, and otherwise the default", () =>
-  withSession(LATEST_VERSION, async (session) => {
+  withSession(async (session) => {
     const replace: Body = (tx, key) => tx.write(key, logins({ a: 7 }));
     const cases = [
       [upsert({ b: 7 }, "id"), append({ c: 1 })],
@@ -91,7 +89,7 @@ test("in a table without a primary key a named key column applies, and otherwise
   }));
 
 test("blind upserts stay blind, and go by the key of a table that is created before their commit", () =>
-  withSession(LATEST_VERSION, async (session) => {
+  withSession(async (session) => {
     const tx = session.begin();
     upsert({ b: 7 })(tx, "t");
     upsert({ c: 8 })(tx, "t");
@@ -104,7 +102,7 @@ test("blind upserts stay blind, and go by the key of a table that is created bef
 test.each(["serializable", "repeatable-read"] as const)(
   "%s: ignore drops only the rows that an append has added",
   (isolation) =>
-    withSession(LATEST_VERSION, async (session) => {
+    withSession(async (session) => {
       const cases = [
         [byRow("b", 1), byRow("c", 1)],
         [upsert({ b: 1, c: 1 })],
@@ -124,19 +122,16 @@ test.each(["serializable", "repeatable-read"] as const)(
     }),
 );
 
-test.each([3, LATEST_VERSION])(
-  "a write that append resolves goes by the table's key, at version %i",
-  (version) =>
-    withSession(version, async (session) => {
-      for (const key of ["working", "declared"]) {
-        if (key === "declared") await session.transact((tx) => tx.defineTable(key, Login));
-        await session.transact((tx) => byRow("a", 2)(tx, key));
-        const tx = session.begin({ onConflict: "append" });
-        await tx.has("settings");
-        tx.write(key, logins({ a: 1, c: 7 }));
-        await session.transact((other) => byRow("b", 7)(other, key));
-        await tx.commit();
-        expect(await session.transact((other) => read(other, key)), key).toEqual({ a: 1, b: 7, c: 7 });
-      }
-    }),
-);
+test("a write that append resolves goes by the table's key", () =>
+  withSession(async (session) => {
+    for (const key of ["working", "declared"]) {
+      if (key === "declared") await session.transact((tx) => tx.defineTable(key, Login));
+      await session.transact((tx) => byRow("a", 2)(tx, key));
+      const tx = session.begin({ onConflict: "append" });
+      await tx.has("settings");
+      tx.write(key, logins({ a: 1, c: 7 }));
+      await session.transact((other) => byRow("b", 7)(other, key));
+      await tx.commit();
+      expect(await session.transact((other) => read(other, key)), key).toEqual({ a: 1, b: 7, c: 7 });
+    }
+  }));

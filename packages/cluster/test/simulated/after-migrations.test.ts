@@ -74,6 +74,8 @@ test("a reader without a majority follows a split unknown to it", () =>
     await write(cluster, [EVEN, ODD], 1);
     await migration(cluster, { kind: "split", shard: 0 });
     await write(cluster, [EVEN, ODD], 2);
+    // Such a reader may use a follower, which learns of the commit a moment later.
+    await cluster.runtime.elapse(100);
     expect(await read(cluster, session, [EVEN, ODD], "available")).toEqual([2, 2]);
   }));
 

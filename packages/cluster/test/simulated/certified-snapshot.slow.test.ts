@@ -72,6 +72,12 @@ test.for([
       const { runtime } = cluster;
       const keys = Array.from(names, (each) => keyIn(cluster, 0, each));
       const [reader, writer] = [cluster.node(1).session(), cluster.node(2).session()];
+      // A fresh snapshot would spare a reader of one shard its validation (TX-71).
+      const { router } = cluster.node(1);
+      const ask = router.ask.bind(router);
+      vi.spyOn(router, "ask").mockImplementation((to, request, ...rest) =>
+        ask(to, request.kind === "read" ? { ...request, namesPrepared: undefined } : request, ...rest),
+      );
       const commit = vi.spyOn(cluster.node(1).coordinators, "commit");
       let attempts = 0;
       const body = async (tx: ClusterTransaction) => {

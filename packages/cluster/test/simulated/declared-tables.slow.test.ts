@@ -147,7 +147,7 @@ test.each(SEEDS)("TB-6, TB-8: index reads are serializable under crashes and spl
   }),
 );
 
-test("a watch gets the deleted composite keys, and a watch from an earlier release gets whole tables", () =>
+test("a watch gets the deleted composite keys", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const { runtime } = cluster;
     const Pair = rowType({ a: new Int32(), b: new Int32() }, { key: ["a", "b"] });
@@ -167,16 +167,6 @@ test("a watch gets the deleted composite keys, and a watch from an earlier relea
       [1, []],
       [2, []],
       [1, [[7, 1]]],
-    ]);
-
-    const range = { low: "", high: undefined, isHighIncluded: false };
-    const request = { kind: "changes", after, range, toldFrom: after } as const;
-    const response = await runtime.settle(cluster.node(1).router.ask(0, request));
-    const changes = response.kind === "changes" ? response.commits.flatMap((commit) => commit.changes) : [];
-    expect(changes.map(({ rows, value }) => [rows, value?.decode().numRows])).toEqual([
-      [undefined, 1],
-      [undefined, 2],
-      [undefined, 1],
     ]);
   }));
 

@@ -14,7 +14,7 @@ test("founders, rules, restMs and processorMs take effect", async () => {
       open({ ...options, founders: bootstrap, rules: featureVersion!, restMs: cooldownMs, processorMs }),
     );
   onTestFinished(() => spy.mockRestore());
-  await inCluster({ shards: 1, shardBytesMax: 20_000, featureVersionOf: () => 3 }, async (cluster) => {
+  await inCluster({ shards: 1, shardBytesMax: 20_000, featureVersionOf: () => 9 }, async (cluster) => {
     const rows = tableFromArrays({ text: ["x".repeat(500)] });
     const session = cluster.node(1).session();
     await cluster.runtime.settle(
@@ -25,7 +25,7 @@ test("founders, rules, restMs and processorMs take effect", async () => {
     // The default cooldown would allow no split for ten minutes.
     await cluster.until(() => shardsOf(cluster.directory.state!).length > 1, 60_000);
     const response = await cluster.node(1).serve(0, { kind: "featureVersion", isOfNode: true });
-    expect(response).toEqual({ kind: "featureVersion", version: 3 });
+    expect(response).toEqual({ kind: "featureVersion", version: 9 });
     expect(processorMs).toHaveBeenCalled();
   });
 });

@@ -167,28 +167,6 @@ test("keys that have moved bring their earlier commits", () =>
     expect(await get(tx, ODD)).toBe(1);
   }));
 
-test("`transact` sees an earlier commit in shards of an earlier release", () =>
-  inScene(
-    async ({ own, commit }) => {
-      await commit(set(ODD, 1));
-      expect(await own.transact((tx) => tx.read(EVEN).then(() => get(tx, ODD)), REPEATABLE)).toBe(1);
-    },
-    { featureVersionOf: () => 7 },
-  ));
-
-test("`begin` reads absent keys in shards of an earlier release whose clocks differ", () =>
-  inScene(
-    async ({ own, commit }) => {
-      for (const key of [ODD, EVEN]) {
-        await commit((tx) => tx.ensure(`${key}-other`));
-        await using tx = own.begin(REPEATABLE);
-        await Promise.all([tx.read(EVEN), tx.read(ODD)]);
-        expect(await scanKeys(tx)).toHaveLength(2);
-      }
-    },
-    { featureVersionOf: () => 7 },
-  ));
-
 test.each(["repeatable-read", "serializable"] as const)(
   "one shard costs no further request: %s",
   (isolation) =>

@@ -1,14 +1,13 @@
-// Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42, TX-43).
+// Tests when shards switch their feature version, and that key migrations carry it (TX-38, TX-42).
 
-import { ClusterSession } from "@khonsu/cluster";
 import { KeyMap, LATEST_VERSION, type ShardChange } from "@khonsu/cluster/internal";
-import { optional, rowType } from "@khonsu/core";
+import { rowType } from "@khonsu/core";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
-import { reportedVersion } from "../../src/session/reported-versions.ts";
-import { GUARDS_VERSION, MIXED_ROWS_VERSION, SET_NULL_VERSION } from "../../src/shard/feature-versions.ts";
+import { declaresKeys } from "../../src/session/reported-versions.ts";
+import { SERVING_VERSION } from "../../src/shard/feature-versions.ts";
 
 const SPLIT: ShardChange = { kind: "split", shard: 0 };
 /** A key that the first split of a single shard moves. */
@@ -31,59 +30,49 @@ async function restart(cluster: TestCluster, node: number): Promise<void> {
   await cluster.runtime.elapse(6000);
 }
 
-test("a shard rejects a full dictionary while an older node is a member, and widens it afterwards", () => {
-  let oldest = 2;
-  return inCluster({ shards: 1, featureVersionOf: (node) => (node === 3 ? oldest : 3) }, async (cluster) => {
-    const add = (table: Table) =>
-      cluster.runtime.settle(
-        cluster
-          .node(1)
-          .session()
-          .transact((tx) => tx.upsert("t", table)),
-      );
-    await add(cities(0, 128));
-    await expect(add(cities(128, 1))).rejects.toMatchObject({ code: "KHONSU_UNSUPPORTED_TYPE" });
-    expect(versionOf(cluster, 0)).toBe(2);
-    oldest = 3;
-    await restart(cluster, 3);
-    expect(versionOf(cluster, 0)).toBe(2);
-    await add(cities(128, 1));
-    expect(versionOf(cluster, 0)).toBe(3);
-  });
-});
+test("a new shard serves without a client's request, and without a node that is down", () =>
+  inCluster({ shards: 1 }, async (cluster) => {
+    const follower = cluster.ids.find((id) => id !== cluster.leaderOf(0))!;
+    cluster.crash(follower);
+    await cluster.until(() => cluster.leaderOf(0) !== undefined && versionOf(cluster, 0) > 1);
+    expect(versionOf(cluster, 0)).toBe(SERVING_VERSION);
+  }));
 
 test("the first write switches a shard to the latest version, and a split passes that on", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const session = cluster.node(1).session();
-    expect(versionOf(cluster, 0)).toBe(1);
+    await cluster.runtime.elapse(2000);
+    expect(versionOf(cluster, 0)).toBe(SERVING_VERSION);
     await cluster.runtime.settle(session.transact((tx) => tx.write(MOVED, cities(0, 128))));
     await migration(cluster, SPLIT);
     expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([LATEST_VERSION, LATEST_VERSION]);
   }));
 
-test.each([2, 3])("a transaction that read a row before a split commits after it, at version %i", (version) =>
-  inCluster({ shards: 1, featureVersionOf: () => version }, async (cluster) => {
-    const { runtime } = cluster;
-    const session = outsideSession(cluster);
-    await runtime.settle(session.transact((tx) => tx.table(MOVED, Note).upsert({ id: 1, text: "a" })));
-    const tx = session.begin();
-    await runtime.settle(tx.table(MOVED, Note).get(1));
-    await migration(cluster, SPLIT);
-    // With a node down, the new shard could not switch by asking all nodes.
-    cluster.crash(3);
-    await cluster.until(() => cluster.leaderOf(1) !== undefined);
-    expect(versionOf(cluster, 1)).toBe(version);
-    tx.table(MOVED, Note).upsert({ id: 2, text: "b" });
-    await runtime.settle(tx.commit());
-  }),
+test.each([SERVING_VERSION, LATEST_VERSION])(
+  "a transaction that read a row before a split commits after it, at version %i",
+  (version) =>
+    inCluster({ shards: 1, featureVersionOf: () => version }, async (cluster) => {
+      const { runtime } = cluster;
+      const session = outsideSession(cluster);
+      await runtime.settle(session.transact((tx) => tx.table(MOVED, Note).upsert({ id: 1, text: "a" })));
+      const tx = session.begin();
+      await runtime.settle(tx.table(MOVED, Note).get(1));
+      await migration(cluster, SPLIT);
+      // With a node down, the new shard could not switch by asking all nodes.
+      cluster.crash(3);
+      await cluster.until(() => cluster.leaderOf(1) !== undefined);
+      expect(versionOf(cluster, 1)).toBe(version);
+      tx.table(MOVED, Note).upsert({ id: 2, text: "b" });
+      await runtime.settle(tx.commit());
+    }),
 );
 
 test("a client with an old key map asks the new owner for its feature version", () =>
   inCluster({ shards: 1 }, async (cluster) => {
     const stale = outsideSession(cluster);
     await migration(cluster, SPLIT);
-    await cluster.runtime.settle(stale.transact((tx) => tx.table(MOVED, Note).get(1)));
-    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([1, LATEST_VERSION]);
+    await cluster.runtime.settle(stale.transact((tx) => tx.write(MOVED, cities(0, 1))));
+    expect([versionOf(cluster, 0), versionOf(cluster, 1)]).toEqual([SERVING_VERSION, LATEST_VERSION]);
   }));
 
 test("a value that fills a message moves in fragments, while replicas restart from checkpoints", () =>
@@ -96,51 +85,19 @@ test("a value that fills a message moves in fragments, while replicas restart fr
     expect([Note.rows(found!), cluster.failure, cluster.problems]).toEqual([notes, undefined, []]);
   }));
 
-test("a connected client learns that its shard has begun to take rows of mixed types", () => {
-  let version = MIXED_ROWS_VERSION - 1;
-  return inCluster(
-    { shards: 1, featureVersionOf: (node) => (node === 3 ? version : MIXED_ROWS_VERSION) },
-    async (cluster) => {
-      const Rated = rowType(
-        { id: new Int32(), text: new Utf8(), stars: optional(new Int32()) },
-        { key: "id" },
-      );
-      const { clock, coordinators: coordinator, router: shards } = cluster.node(1);
-      const session = new ClusterSession({ shards, coordinator, clock, runtime: cluster.runtime });
-      const versionAfterWrite = async () => {
-        const written = session.transact((tx) => {
-          tx.table("t", Rated).upsert({ id: 1, text: "a", stars: 5 });
-          tx.table("t", Note).upsert({ id: 2, text: "b" });
-        });
-        await cluster.runtime.settle(written);
-        await cluster.runtime.elapse(1000);
-        return reportedVersion(shards, 0);
-      };
-      expect(await versionAfterWrite()).toBe(MIXED_ROWS_VERSION - 1);
-      version = MIXED_ROWS_VERSION;
-      await restart(cluster, 3);
-      expect(await versionAfterWrite()).toBe(MIXED_ROWS_VERSION);
-    },
-  );
-});
-
-test("TB-19: a reference with setNull waits for all nodes, and other references do not", () => {
-  let oldest: number = GUARDS_VERSION;
-  const featureVersionOf = (node: number) => (node === 3 ? oldest : SET_NULL_VERSION);
+test("a shard keeps the version of 0.5.0 until its last node is upgraded, which a connected client learns", () => {
+  let oldest = SERVING_VERSION;
+  const featureVersionOf = (node: number) => (node === 3 ? oldest : LATEST_VERSION);
   return inCluster({ shards: 1, featureVersionOf }, async (cluster) => {
-    const define = (table: string, setNull?: readonly ["parent"]) => {
-      const up = { on: ["team", "parent"], table, onDelete: setNull && "set null", setNull } as const;
-      const columns = { team: new Int32(), id: new Int32(), parent: optional(new Int32()) };
-      const type = rowType(columns, { key: ["team", "id"], references: { up } });
-      const session = cluster.node(1).session();
-      return cluster.runtime.settle(session.transact((tx) => tx.defineTable(table, type)));
+    const session = cluster.node(1).session();
+    const afterWrite = async () => {
+      await cluster.runtime.settle(session.transact((tx) => tx.write("t", cities(0, 1))));
+      await cluster.runtime.elapse(1000);
+      return [versionOf(cluster, 0), declaresKeys(cluster.node(1).router, 0)];
     };
-    await define("plain");
-    await expect(define("tree", ["parent"])).rejects.toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });
-    expect(versionOf(cluster, 0)).toBe(GUARDS_VERSION);
-    oldest = SET_NULL_VERSION;
+    expect(await afterWrite()).toEqual([SERVING_VERSION, false]);
+    oldest = LATEST_VERSION;
     await restart(cluster, 3);
-    await define("tree", ["parent"]);
-    expect(versionOf(cluster, 0)).toBe(SET_NULL_VERSION);
+    expect(await afterWrite()).toEqual([LATEST_VERSION, true]);
   });
 });

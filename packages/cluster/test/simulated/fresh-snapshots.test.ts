@@ -178,16 +178,6 @@ describe.each(["the leader", "a follower", "a client"])("a reader in %s", (where
       await tx.commit();
       expect(sent).not.toContain("validate");
     }));
-
-  test("is validated by a shard of an earlier release", () =>
-    inScene(
-      where,
-      async ({ own, sent }) => {
-        await own.transact(async (tx) => [await get(tx, ODD), await get(tx, ODD, 2)], READ_ONLY);
-        expect(sent).toContain("validate");
-      },
-      { featureVersionOf: () => 8 },
-    ));
 });
 
 const BOTH = [ODD, EVEN];

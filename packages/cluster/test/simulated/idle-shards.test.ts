@@ -23,10 +23,9 @@ const upsert =
 async function valuesAfter(
   pauseMs: number,
   run: (own: ClusterSession, other: ClusterSession, sleep: (ms: number) => Promise<void>) => Promise<unknown>,
-  featureVersion?: number,
 ) {
   let values: number[] = [];
-  await inCluster(featureVersion ? { featureVersionOf: () => featureVersion } : {}, async (cluster) => {
+  await inCluster({}, async (cluster) => {
     const { runtime } = cluster;
     const other = cluster.node(1).session();
     await runtime.settle(other.transact(upsert(1, 0)));
@@ -60,14 +59,6 @@ describe.each([
 
   test.each([0, 4000])("replaces a commit of %d ms ago at the first attempt", async (pauseMs) => {
     expect(await valuesAfter(pauseMs, (own) => commitOnce(own, body))).toEqual([2]);
-  });
-
-  test("replaces an old commit in a shard of an earlier release, after a retry", async () => {
-    const run = async (own: ClusterSession) => {
-      await expect(commitOnce(own, body)).rejects.toMatchObject({ retryable: true });
-      await commitOnce(own, body);
-    };
-    expect(await valuesAfter(4000, run, 6)).toEqual([2]);
   });
 
   test("yields to a concurrent commit", async () => {

@@ -113,13 +113,6 @@ test.each([
   }),
 );
 
-test("a shard below feature version 5 gets no build entry", () =>
-  inCluster({ featureVersionOf: () => 4 }, async (cluster) => {
-    const session = await loaded(cluster);
-    cluster.buildStepMs = 250;
-    await cluster.runtime.settle(session.transact(index), 500);
-  }));
-
 const vectors = new Schema([
   new Field("vector", new FixedSizeList(64, new Field("item", new Int32())), true),
 ]);

@@ -26,9 +26,8 @@ async function load(transact: Transact): Promise<void> {
   await transact((tx) => tx.append("t", Item.toBatch(range(0, 12).map(itemOf))));
 }
 
-function inNode(run: (transact: Transact) => Promise<void>, featureVersion?: number) {
-  const options = featureVersion === undefined ? {} : { featureVersionOf: () => featureVersion };
-  return inCluster({ nodes: 1, shards: 1, ...options }, async (cluster) => {
+function inNode(run: (transact: Transact) => Promise<void>) {
+  return inCluster({ nodes: 1, shards: 1 }, async (cluster) => {
     const session = cluster.node(1).session();
     const transact: Transact = (body) => session.transact(body);
     await cluster.runtime.settle(load(transact).then(() => run(transact)));
@@ -86,21 +85,15 @@ async function resultsOf(transact: Transact, seed: number): Promise<unknown[]> {
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([undefined, 7])(
-  "random programs have the results of the embedded store: version %s",
-  async (version) => {
-    for (let seed = 1; seed <= 40; seed++) {
-      await using embedded = await Khonsu.open();
-      const transact: Transact = (body) => embedded.transact(body);
-      await load(transact);
-      const expected = await resultsOf(transact, seed);
-      await inNode(
-        async (inShard) => expect(await resultsOf(inShard, seed), `${seed}`).toEqual(expected),
-        version,
-      );
-    }
-  },
-);
+test("random programs have the results of the embedded store", async () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    await using embedded = await Khonsu.open();
+    const transact: Transact = (body) => embedded.transact(body);
+    await load(transact);
+    const expected = await resultsOf(transact, seed);
+    await inNode(async (inShard) => expect(await resultsOf(inShard, seed), `${seed}`).toEqual(expected));
+  }
+});
 
 test("a table is opened once, and an update sends only its key and the assigned cells", () =>
   inNode(async (transact) => {

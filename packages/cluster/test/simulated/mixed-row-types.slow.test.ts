@@ -6,7 +6,6 @@ import { Int32 } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
-import { LATEST_VERSION, TABLES_VERSION } from "../../src/shard/feature-versions.ts";
 
 type Store = ClusterSession;
 type Call = (tx: ClusterTransaction) => unknown;
@@ -41,10 +40,8 @@ const STARTS: Record<string, Call[]> = {
   unique: [(tx) => tx.defineTable("t", Unique), priced(1, 1, 7), priced(2, 2, 7)],
 };
 
-function inSession(run: (store: Store) => Promise<void>, featureVersion = LATEST_VERSION) {
-  return inCluster({ featureVersionOf: () => featureVersion }, (cluster) =>
-    cluster.runtime.settle(run(cluster.node(1).session()), 1e7),
-  );
+function inSession(run: (store: Store) => Promise<void>) {
+  return inCluster({}, (cluster) => cluster.runtime.settle(run(cluster.node(1).session()), 1e7));
 }
 
 function commit(store: Store, calls: Call[]) {
@@ -90,15 +87,6 @@ test("they do not conflict with the writer of another row", () =>
     await expect(tx.commit()).resolves.toBeDefined();
   }));
 
-test.each([TABLES_VERSION, 6])("a shard of feature version %i takes them", (version) =>
-  inSession(async (store) => {
-    const expected = { absent: "1,3 2,4", narrow: "1,3 2,4", wide: "1,3,7 2,4,", unique: "1,3,7 2,4," };
-    for (const [start, rows] of Object.entries(expected))
-      for (const first of [() => {}, look])
-        expect((await outcomeOf(store, start, [first, item(1, 3), priced(2, 4, null)])).rows).toBe(rows);
-  }, version),
-);
-
 test("random programs end as in the embedded store", async () => {
   await using db = await Khonsu.open();
   const small = fc.integer({ min: 1, max: 4 });
@@ -125,23 +113,20 @@ test("random programs end as in the embedded store", async () => {
   );
 });
 
-test.each([TABLES_VERSION, LATEST_VERSION])(
-  "replace resolves their conflict at feature version %i",
-  (version) =>
-    inSession(async (store) => {
-      await store.transact((first) => first.defineTable("t", Priced));
-      await using tx = store.begin({ onConflict: "replace" });
-      await tx.read("t2");
-      for (const call of [item(1, 3), priced(3, 4, 5)]) call(tx);
-      await commit(store, STARTS.wide!);
-      await tx.commit();
-      expect(await store.transact((last) => last.table("t", Priced).get(1))).toEqual({
-        id: 1,
-        code: 3,
-        price: 7,
-      });
-    }, version),
-);
+test("replace resolves their conflict", () =>
+  inSession(async (store) => {
+    await store.transact((first) => first.defineTable("t", Priced));
+    await using tx = store.begin({ onConflict: "replace" });
+    await tx.read("t2");
+    for (const call of [item(1, 3), priced(3, 4, 5)]) call(tx);
+    await commit(store, STARTS.wide!);
+    await tx.commit();
+    expect(await store.transact((last) => last.table("t", Priced).get(1))).toEqual({
+      id: 1,
+      code: 3,
+      price: 7,
+    });
+  }));
 
 test("a merge of alternating rows is not sent row by row", () =>
   inSession(async (store) => {

@@ -52,20 +52,15 @@ async function resultsIn(store: { transact(body: Body): Promise<unknown> }): Pro
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([
-  ["node", NESTED_RECORDS_VERSION],
-  ["client", NESTED_RECORDS_VERSION],
-  ["node", NESTED_RECORDS_VERSION - 1],
-  ["client", NESTED_RECORDS_VERSION - 1],
-])("a %s has the results of an embedded store at feature version %i", async (where, version) => {
+test.each(["node", "client"])("a %s has the results of an embedded store", async (where) => {
   const expected = await resultsIn(await Khonsu.open());
   const spies = [vi.spyOn(RowList, "encode"), vi.spyOn(RowList, "encodePartial")];
-  await inCluster({ nodes: 1, shards: 1, featureVersionOf: () => version }, async (cluster) => {
+  await inCluster({ nodes: 1, shards: 1 }, async (cluster) => {
     const session = where === "node" ? cluster.node(1).session() : outsideSession(cluster);
     expect(await cluster.runtime.settle(resultsIn(session))).toEqual(expected);
   });
   const records = spies.flatMap(({ mock }) => mock.results.flatMap(({ value }) => value ?? []));
-  expect(records.some(RowList.isNested)).toBe(version === NESTED_RECORDS_VERSION);
+  expect(records.some(RowList.isNested)).toBe(true);
 });
 
 const TABLES = range(0, 6).map((n) => `table-${n}`);
@@ -106,14 +101,14 @@ test("the rows of nested records move to a new shard and back, and take further 
     expect(cluster.problems).toEqual([]);
   }));
 
-test("a backup of the rows of nested records is restored below their feature version", async () => {
+test("a backup of the rows of nested records is restored", async () => {
   const chunks: Uint8Array[] = [];
   await inCluster({ nodes: 1 }, async (cluster) => {
     const session = outsideSession(cluster);
     await cluster.runtime.settle(fill(session));
     await cluster.runtime.settle(backup(session, { write: async (bytes) => void chunks.push(bytes) }));
   });
-  await inCluster({ nodes: 1, featureVersionOf: () => NESTED_RECORDS_VERSION - 1 }, async (cluster) => {
+  await inCluster({ nodes: 1 }, async (cluster) => {
     const session = outsideSession(cluster);
     await cluster.runtime.settle(
       restore(session, async function* () {

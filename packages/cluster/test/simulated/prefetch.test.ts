@@ -110,16 +110,12 @@ test("rows of the shard that grants the locks come with the lock, also absent on
     expect(requests).toEqual(["lock with rows"]);
   }));
 
-test.each([
-  ["another shard", ODD, {}, 22],
-  ["a shard with nodes of an earlier release", EVEN, { featureVersionOf: () => 5 }, 2],
-])("rows of %s come in one request", (_, key, options, second) =>
+test("rows of another shard come in one request", () =>
   withClient(async ({ afterConflict, requests }) => {
-    const rows = rowsOf(key, 1, 2);
-    expect(await afterConflict(rows, reading(rows))).toEqual([100, second]);
+    const rows = rowsOf(ODD, 1, 2);
+    expect(await afterConflict(rows, reading(rows))).toEqual([100, 22]);
     expect(requests).toEqual(["lock", "read of 2"]);
-  }, options),
-);
+  }));
 
 test("other rows are read at the snapshot of the prefetch", () =>
   withClient(async ({ afterConflict, hooks, overwrite }) => {

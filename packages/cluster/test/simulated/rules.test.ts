@@ -3,13 +3,9 @@
  * logs. The scenarios of a single shard are files under packages/cluster/scenarios.
  */
 import { ClusterSession, type CommitCoordinator } from "@khonsu/cluster";
-import { rowType } from "@khonsu/core";
-import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
-
-const Count = rowType({ id: new Int32(), n: new Int32() }, { key: "id" });
 
 type Commit = CommitCoordinator["commit"];
 
@@ -196,47 +192,6 @@ test("TX-31: a request repeated under its id returns its outcome, and a retried 
     ]);
     expect(await cluster.runtime.settle(reading)).toEqual([11, 2]);
   }));
-
-test("TX-38: row changes are logged once all nodes support them, and whole tables until then", () => {
-  const upgraded = new Set([1, 2]);
-  const featureVersionOf = (node: number) => (upgraded.has(node) ? 2 : 1);
-  return inCluster({ featureVersionOf }, async (cluster) => {
-    const { runtime } = cluster;
-    const change = async (node: number, id: number) => {
-      const { session, sent } = spiedSession(cluster, node);
-      const changing = session.transact(async (tx) => {
-        const counts = tx.table(ODD, Count);
-        counts.upsert({ id, n: id });
-        await counts.delete(id - 1);
-        await counts.update(id, { n: id + 1 });
-      });
-      await runtime.settle(changing);
-      return sent.flatMap(({ requests }) =>
-        [...requests.values()].flatMap(({ writes }) => writes.map(({ operation }) => operation.kind)),
-      );
-    };
-    const rows = async (node: number) => {
-      const reading = cluster
-        .node(node)
-        .session()
-        .transact(async (tx) => [...(await tx.table(ODD, Count).rows())].map(({ id, n }) => [id, n]));
-      return runtime.settle(reading);
-    };
-    expect(await change(1, 1)).toEqual(["put"]);
-    expect(await change(3, 2)).toEqual(["put"]);
-    upgraded.add(3);
-    cluster.crash(3);
-    await runtime.settle(cluster.start(3));
-    await cluster.until(() => cluster.isServing(3));
-    await runtime.elapse(6000);
-    expect(await change(1, 3)).toEqual(["rows"]);
-    // The log now records the feature version, whichever nodes are up.
-    cluster.crash(2);
-    // An attempt may time out during the election.
-    expect(new Set(await change(3, 4))).toEqual(new Set(["rows"]));
-    for (const node of [1, 3]) expect(await rows(node)).toEqual([[4, 5]]);
-  });
-});
 
 describe("a body that throws", () => {
   /** A new session reads both shards at the clock of the first one, which precedes the write to the other. */

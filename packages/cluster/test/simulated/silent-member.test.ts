@@ -1,7 +1,8 @@
-/** TX-38: a member that does not confirm feature version 8 must not slow down ordinary programs. */
+/** TX-38: a member that does not confirm the latest feature version must not slow down ordinary programs. */
 import { expect, test } from "vitest";
 import { batch, inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { SERVING_VERSION } from "../../src/shard/feature-versions.ts";
 
 /** The time that 100 steps take together, while a member without replicas is cut off. */
 async function timeOfSteps(cluster: TestCluster, prepare: (host: number) => Promise<() => Promise<unknown>>) {
@@ -18,7 +19,7 @@ async function timeOfSteps(cluster: TestCluster, prepare: (host: number) => Prom
     total += runtime.now() - start;
     await runtime.elapse(100);
   }
-  expect(cluster.node(host).replicaOf(0)!.log.machine.featureVersion).toBe(7);
+  expect(cluster.node(host).replicaOf(0)!.log.machine.featureVersion).toBe(SERVING_VERSION);
   return total;
 }
 
@@ -31,7 +32,7 @@ test("appends wait for a silent member only once", () =>
     expect(total).toBeLessThan(450);
   }));
 
-test("a watch waits for a silent member only when it begins", () =>
+test("a watch does not wait for a silent member", () =>
   inCluster({ shards: 1, replicas: 1 }, async (cluster) => {
     const total = await timeOfSteps(cluster, async (host) => {
       const session = cluster.node(host).session();

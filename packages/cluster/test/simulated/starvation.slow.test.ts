@@ -140,6 +140,8 @@ async function attemptsOf(
 
 test.each(CASES)("%s", (_, stream, bodies, isolation = "serializable") =>
   inCluster({ isOnTime: true }, async (cluster) => {
+    // The shards move to their preferred leaders at first, and a new leader has no claims.
+    await cluster.runtime.elapse(500);
     const run = (session: ClusterSession) =>
       Promise.all(bodies.map((body) => attemptsOf(session, body, { isolation })));
     const { result: counts, longestMs } = await beside(cluster, stream, run);

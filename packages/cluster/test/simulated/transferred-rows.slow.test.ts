@@ -6,7 +6,6 @@ import { Int32 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { ServedResponse, ShardRequest } from "../../src/ports/messages.ts";
-import { pause } from "../../src/time/pause.ts";
 import {
   decodeShardRequest,
   decodeShardResponse,
@@ -20,8 +19,6 @@ const Item = rowType(
 );
 const OnlyKey = rowType({ id: new Int32() }, { key: "id" });
 const ROWS = 20_000;
-/** The last one that validates a reader of one shard (TX-71). */
-const VALIDATING_VERSION = 8;
 const BATCH = Item.toBatch(Array.from({ length: ROWS }, (_, id) => ({ id, code: id })));
 
 const codeOf = (commit: Promise<unknown>) =>
@@ -40,38 +37,37 @@ interface Setting {
   readonly traffic: { requests: ShardRequest[]; bytes: number };
 }
 
-function withTable(body: (setting: Setting) => Promise<void>, version?: number) {
-  return inCluster(
-    { nodes: 1, shards: 1, ...(version && { featureVersionOf: () => version }) },
-    async (cluster) => {
-      const { clock, coordinators: coordinator, router } = cluster.node(1);
-      const [{ runtime }, other] = [cluster, cluster.node(1).session()];
-      const traffic: Setting["traffic"] = { requests: [], bytes: 0 };
-      const ask = async (shard: number, request: ShardRequest) => {
-        traffic.requests.push(request);
-        const response = encodeShardResponse(
-          await router.ask(shard, decodeShardRequest(encodeShardRequest(request))),
-        );
-        traffic.bytes += response.length;
-        return decodeShardResponse(response) as ServedResponse;
-      };
-      const client = new ClusterSession({
-        shards: { placement: router.placement, ask },
-        coordinator,
-        clock,
-        runtime,
-      });
-      const change = (id: number) => other.transact((tx) => tx.table("t", Item).update(id, { code: -1 }));
-      await runtime.settle(
-        other.transact(async (tx) => {
-          tx.write("small", BATCH.slice(0, 3));
-          tx.write("t", BATCH);
-          await tx.defineTable("t", Item);
-        }),
+/** @param isValidated whether the client gets no fresh snapshot (TX-71), so that it validates its reads */
+function withTable(body: (setting: Setting) => Promise<void>, isValidated = false) {
+  return inCluster({ nodes: 1, shards: 1 }, async (cluster) => {
+    const { clock, coordinators: coordinator, router } = cluster.node(1);
+    const [{ runtime }, other] = [cluster, cluster.node(1).session()];
+    const traffic: Setting["traffic"] = { requests: [], bytes: 0 };
+    const ask = async (shard: number, request: ShardRequest) => {
+      traffic.requests.push(request);
+      const response = encodeShardResponse(
+        await router.ask(shard, decodeShardRequest(encodeShardRequest(request))),
       );
-      await runtime.settle(body({ client, change, runtime, traffic }));
-    },
-  );
+      traffic.bytes += response.length;
+      const served = decodeShardResponse(response) as ServedResponse;
+      return isValidated && served.kind === "read" ? { ...served, prepared: undefined } : served;
+    };
+    const client = new ClusterSession({
+      shards: { placement: router.placement, ask },
+      coordinator,
+      clock,
+      runtime,
+    });
+    const change = (id: number) => other.transact((tx) => tx.table("t", Item).update(id, { code: -1 }));
+    await runtime.settle(
+      other.transact(async (tx) => {
+        tx.write("small", BATCH.slice(0, 3));
+        tx.write("t", BATCH);
+        await tx.defineTable("t", Item);
+      }),
+    );
+    await runtime.settle(body({ client, change, runtime, traffic }));
+  });
 }
 
 describe.each(["has", "version", "ensure"] as const)("%s", (call) => {
@@ -92,9 +88,6 @@ describe.each(["has", "version", "ensure"] as const)("%s", (call) => {
     "is the basis of a write under %s, whose retry fetches no rows either",
     (isolation) =>
       withTable(async ({ change, client, traffic }) => {
-        // Read committed does not wait for the shard's feature version.
-        await client.transact((tx) => tx.has("small"));
-        traffic.bytes = 0;
         let attempts = 0;
         await client.transact(
           async (tx) => {
@@ -116,28 +109,14 @@ test("a small value comes with its version", () =>
     await using tx = client.begin();
     await tx.version("small");
     expect((await tx.read("small"))?.numRows).toBe(3);
-    expect(traffic.requests.map(({ kind }) => kind)).toEqual(["featureVersion", "read"]);
-  }));
-
-test("a client that only lists tables asks for the shard's version once", () =>
-  withTable(async ({ client, traffic }) => {
-    const list = () => client.transact((tx) => tx.listTables(), { readOnly: true });
-    const first = await list();
-    traffic.requests = [];
-    expect(await list()).toEqual(first);
     expect(traffic.requests.map(({ kind }) => kind)).toEqual(["read"]);
   }));
 
-test("a shard of an earlier version is probed once a minute, and gets the reads that it knows", () =>
-  withTable(async ({ client, runtime, traffic }) => {
-    for (let i = 0; i < 2; i++)
-      expect(await client.transact((tx) => tx.has("t"), { readOnly: true })).toBe(true);
-    const read = { request: { omitsLargeValues: undefined } };
-    expect(traffic.requests).toMatchObject([{ isPassive: true }, read, read]);
-    await pause(runtime, 60_000);
-    await client.transact((tx) => tx.has("t"), { readOnly: true });
-    expect(traffic.requests.slice(3)).toMatchObject([{ isPassive: true }, read]);
-  }, 6));
+test("a list of tables takes one request", () =>
+  withTable(async ({ client, traffic }) => {
+    await client.transact((tx) => tx.listTables(), { readOnly: true });
+    expect(traffic.requests.map(({ kind }) => kind)).toEqual(["read"]);
+  }));
 
 test.each([6, 1500])("a count after %i changes includes them", (changes) =>
   withTable(async ({ client, traffic }) => {
@@ -200,7 +179,7 @@ test.each([
     await tx.table("t", Item).get(5);
     await tx.read(key);
     expect(await codeOf(tx.commit())).toBe(expected);
-  }, VALIDATING_VERSION),
+  }, true),
 );
 
 test("a range has the rows of a row type that lacks the indexed column", () =>
@@ -248,7 +227,7 @@ describe("the current key of a scan", () => {
         await tx.commit();
         const reads = (readOnly ? ["absent"] : ["absent", "small"]).map((key) => ({ key }));
         expect(traffic.requests.at(-1)).toMatchObject({ validation: { reads } });
-      }, VALIDATING_VERSION),
+      }, true),
   );
 
   test("is read again under read committed", () =>
@@ -269,7 +248,7 @@ describe("the current key of a scan", () => {
       await change(5);
       await expect(tx.commit()).rejects.toMatchObject({ code: "KHONSU_SERIALIZATION_FAILURE" });
       expect(traffic.requests.at(-1)).toHaveProperty("validation.reads.length", 1024);
-    }, VALIDATING_VERSION));
+    }, true));
 
   test("is not kept after the scan", () =>
     withTable(async ({ client, traffic }) => {

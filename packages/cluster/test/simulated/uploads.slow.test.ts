@@ -295,28 +295,6 @@ test("a single row above the limit is rejected with a specific error, and nothin
     expect([await read(cluster, "t"), await heldBytes(cluster)]).toEqual([undefined, 0]);
   }));
 
-test("UP-6: a cluster with an older node rejects a large transaction with a specific error, and stores no piece", () =>
-  withUploads({ shards: 1, featureVersionOf: (node) => (node === 3 ? 2 : 3) }, async (cluster) => {
-    const { runtime } = cluster;
-    await expect(
-      runtime.settle(sessionOf(cluster).transact((tx) => tx.write("t", BATCH))),
-    ).rejects.toMatchObject({
-      code: "KHONSU_TRANSACTION_TOO_LARGE",
-      message: expect.stringContaining("once all nodes of the cluster run a release with uploads"),
-    });
-    const piece = {
-      kind: "upload",
-      upload: 1,
-      step: "add",
-      piece: 0,
-      parts: [Uint8Array.of(1)],
-      expectedBytes: 0,
-    } as const;
-    expect(await runtime.settle(cluster.node(cluster.leaderOf(0)!).serve(0, piece))).toMatchObject({
-      kind: "unavailable",
-    });
-  }));
-
 test("UP-8: an upload follows its key through a split, and so does the declared table", () =>
   withUploads({ shards: 1 }, async (cluster) => {
     const { runtime } = cluster;

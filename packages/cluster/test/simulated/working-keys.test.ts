@@ -1,18 +1,18 @@
 /** TB-34: what becomes of the working keys that releases before 0.6.0 have left in a cluster. */
 import { optional, rowType, type TransactionContext } from "@khonsu/core";
 import { internalsOf, RANGES } from "@khonsu/core/tables";
+import { encodeBatches } from "@khonsu/core/values";
 import { Int32, RecordBatch, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
 import { partitionKey } from "../../../core/src/partition-key.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
-import type { ClusterSession } from "../../src/session/cluster-session.ts";
-import { LATEST_VERSION, ROWS_VERSION } from "../../src/shard/feature-versions.ts";
+import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { ClusterSession } from "../../src/session/cluster-session.ts";
+import type { ShardTransaction } from "../../src/shard/transaction.ts";
 
 type Body = (tx: TransactionContext) => unknown;
 
 const Item = rowType({ sku: new Utf8(), id: new Int32(), note: optional(new Utf8()) }, { key: "sku" });
-
-const lamp = { sku: "lamp", id: 1, note: null };
 
 /** Khonsu keeps its own records of a partition, such as its jobs and ranges of sequences, under such keys. */
 const BESIDE_PARTITION = partitionKey({ table: RANGES, count: 4, number: 2, isCopy: false });
@@ -37,23 +37,45 @@ function items(rows: readonly (readonly [sku: string | null, id: number])[]): Re
 
 const many = items(Array.from({ length: 4100 }, (_, i) => [`many ${i}`, 10 + i] as const));
 
-/** A shard that stores no definitions gets the writes of 0.5.0, which leave a working key. */
+/** Changes a row of an undeclared table as a client of 0.5.0 does, which leaves a working key. */
+async function changeRowAsBefore(cluster: TestCluster, key: string): Promise<void> {
+  const { clock, coordinators, router: shards } = cluster.node(1);
+  const put = encodeBatches([items([["lamp", 1]])]);
+  const step = {
+    put,
+    deleted: undefined,
+    onConflict: "fail",
+    baseline: undefined,
+    isReadBack: false,
+  } as const;
+  const operation = { kind: "rows", keyColumn: "sku", steps: [{ ...step, isPartial: true }] } as const;
+  const asBefore = (request: ShardTransaction): ShardTransaction => ({
+    ...request,
+    writes: [{ ...request.writes[0]!, operation }],
+    declaresKeys: undefined,
+  });
+  const session = new ClusterSession({
+    shards,
+    clock,
+    runtime: cluster.runtime,
+    coordinator: {
+      commit: (id, requests) => coordinators.commit(id, new Map([[0, asBefore(requests.get(0)!)]])),
+      recover: (id, participants) => coordinators.recover(id, participants),
+    },
+  });
+  await session.transact((tx) => tx.write(key, items([])));
+}
+
 function afterUpgrade(
   rows: RecordBatch,
   check: (session: ClusterSession) => Promise<void>,
   isFull = false,
 ): Promise<void> {
-  let oldest = ROWS_VERSION;
-  const featureVersionOf = (node: number) => (node === 3 ? oldest : LATEST_VERSION);
-  return inCluster({ shards: 1, featureVersionOf, measuresRoom: isFull }, async (cluster) => {
+  return inCluster({ shards: 1, measuresRoom: isFull }, async (cluster) => {
     const { runtime } = cluster;
     const before = cluster.node(1).session();
     await runtime.settle(before.transact((tx) => tx.write("items", rows)));
-    await runtime.settle(before.transact((tx) => tx.table("items", Item).update("lamp", { note: "old" })));
-    await runtime.settle(before.transact((tx) => tx.table(BESIDE_PARTITION, Item).insert(lamp)));
-    oldest = LATEST_VERSION;
-    await runtime.settle(cluster.start(3));
-    await cluster.until(() => cluster.isServing(3));
+    for (const key of ["items", BESIDE_PARTITION]) await runtime.settle(changeRowAsBefore(cluster, key));
     if (isFull) for (const node of cluster.ids) cluster.shortages.set(node, "it has no room");
     await runtime.elapse(6000);
     await runtime.settle(check(cluster.node(2).session()));

@@ -4,13 +4,9 @@
  */
 import type { KeyPlacement } from "@khonsu/cluster";
 
-/**
- * The protocol versions that this code supports. From version 2 on, a client knows that keys can move from
- * one shard to another.
- */
-export const PROTOCOL_VERSION_MIN = 1;
+/** The protocol versions that this code supports. */
+export const PROTOCOL_VERSION_MIN = 2;
 export const PROTOCOL_VERSION_MAX = 2;
-export const MIGRATIONS_VERSION = 2;
 
 /**
  * Client and node compare the shards of these keys. With different hash functions, the client would look for

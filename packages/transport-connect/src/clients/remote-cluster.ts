@@ -172,8 +172,7 @@ export class RemoteCluster implements ShardAccess, CommitCoordinator {
         return toResponse(await wholeResponse(first, fetchPiece));
       } catch (error) {
         // A node that cannot reach a replica reports that immediately, and the transaction reads the other
-        // shards. A node without row support reports that too, and the transaction falls back to changing
-        // whole tables. If a claim reaches no leader, the attempt runs without one.
+        // shards. If a claim reaches no leader, the attempt runs without one.
         const isResponse = isSentOnce(request) && isCoded(error) && error.code === "KHONSU_UNAVAILABLE";
         if (isResponse || !this.#goesElsewhere(error, link)) throw toClusterError(error);
         // A healthy node holds a long poll, so the retries begin only when its connection breaks.

@@ -18,7 +18,7 @@ export interface ReceivedRequest {
   readonly body: Uint8Array | undefined;
   /** The timeout for one replica, in milliseconds. 0 lets the node decide. */
   readonly timeoutMs: number;
-  /** False for a client of an earlier release. */
+  /** False for a client before 0.4.0, which would take the marker of a partitioned table for its rows. */
   readonly knowsPartitions: boolean;
 }
 

@@ -8,10 +8,8 @@ import { TransportError } from "../errors.ts";
 import type { Hello, Welcome } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import type { PeerIdentity, ProtocolRange } from "./options.ts";
 
-/** The versions of the protocol between nodes that this code supports. */
-export const PEER_PROTOCOL: ProtocolRange = Object.freeze({ min: 1, max: 2 });
-/** Version 2 has the messages of version 1. A node that offers it knows partitions (WIRE-15). @internal */
-export const PARTITIONS_PROTOCOL: ProtocolRange = Object.freeze({ ...PEER_PROTOCOL, min: 2 });
+/** The versions of the protocol between nodes that this code supports (WIRE-15). */
+export const PEER_PROTOCOL: ProtocolRange = Object.freeze({ min: 2, max: 2 });
 
 const NODE_MAX = 2 ** 21 - 1;
 export const LINK_ID_BYTES = 16;

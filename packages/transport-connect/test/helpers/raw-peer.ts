@@ -19,8 +19,8 @@ export const LINK_ID = new Uint8Array(16).fill(9);
 
 export function hello(fields: MessageInitShape<typeof HelloSchema> = {}): Request {
   const defaults = {
-    protocolMin: 1,
-    protocolMax: 1,
+    protocolMin: 2,
+    protocolMax: 2,
     clusterId: "test",
     node: 9,
     incarnation: 1n,

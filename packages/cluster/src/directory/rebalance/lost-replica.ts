@@ -1,6 +1,5 @@
 import type { ReplicaIdentity } from "../../ports/consensus.ts";
 import type { MemberContext } from "../directory.ts";
-import { ensureKnown } from "../known-commands.ts";
 import { sameReplica } from "../state.ts";
 import { GroupAccess } from "./group-access.ts";
 import { nextStep } from "./next-step.ts";
@@ -19,7 +18,6 @@ export async function removeLostReplica(
   }
   // The move that adds the replica would wait for it forever, and no other move could begin.
   const command = { kind: "cancelMove", group, add: lost, isLost: true } as const;
-  await ensureKnown(command, directory.state!, context);
   // A move whose old replica is removed already can only end.
   const led = await new GroupAccess(call).inspect(record);
   if (led !== undefined && nextStep(record, led.leader, led.view, () => false).kind === "cancel")

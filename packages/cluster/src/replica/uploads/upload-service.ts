@@ -7,7 +7,6 @@ import { varintSize } from "@khonsu/core/internal";
 import type { Consensus } from "../../ports/consensus.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
 import type { Command } from "../../shard/command.ts";
-import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
 import type { UploadPiece } from "../../shard/uploads/uploads.ts";
 import { encodeChecked, encodeCommand } from "../../wire/command-codec.ts";
 import { type FullNodes, fullMessage } from "../full-nodes.ts";
@@ -62,11 +61,8 @@ export class UploadService {
     const admitted = step === "add" ? throttle?.admitUpload() : undefined;
     if (admitted !== undefined) await admitted;
     if (!consensus.status().isLeader) throw new Error("Another replica leads the shard");
-    const lacksUploads = (): boolean => log.machine.featureVersion < UPLOADS_VERSION;
     // A new leader may not have applied all entries yet.
-    if (step === "fetch" || lacksUploads()) await consensus.readBarrier();
-    // UP-6: nodes of earlier releases stop at an entry that they do not know.
-    if (lacksUploads()) throw new Error("Not all nodes are known to support uploads");
+    if (step === "fetch") await consensus.readBarrier();
     if (this.#isNewInEmptyShard(upload)) {
       await consensus.readBarrier();
       if (this.#isNewInEmptyShard(upload))

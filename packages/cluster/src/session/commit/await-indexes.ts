@@ -29,6 +29,6 @@ async function awaitBuilds(attempt: CommitAttempt, shard: number, writes: readon
       if (kind !== "outdated") return;
     }
   } catch {
-    // Earlier releases reject the request, and build during the commit. In an outage the commit fails itself.
+    // In an outage the commit fails itself.
   }
 }

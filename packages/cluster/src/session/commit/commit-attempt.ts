@@ -24,8 +24,6 @@ export class CommitAttempt implements CommitProgress {
   isBlind = false;
   /** Whether it may have advanced the snapshot (TX-62). */
   mayHaveAdvanced = false;
-  /** Whether plain writes also get the encoding whose refusal names a violated index. */
-  namesViolations = false;
   /** Until when it follows keys that are moving, by the runtime's clock. */
   movedDeadline: number | undefined = undefined;
   refusal: CommitProgress["refusal"] = undefined;

@@ -60,7 +60,7 @@ export async function prepareResend(attempt: CommitAttempt, failed: FailedCommit
       attempt.refusal = "busy";
       break;
     case "unmergeable":
-      if (await explainRefusedRows(attempt, failed, refusal)) return;
+      await explainRefusedRows(attempt, failed, refusal);
       break;
     case "upload-missing":
       attempt.uploads?.end();
@@ -86,16 +86,12 @@ async function resolveConflict(
   return true;
 }
 
-/**
- * Throws an error that names the cause, if there is one.
- *
- * @returns whether the commit is sent again, so that the next refusal names it
- */
+/** Throws an error that names the cause, if there is one. */
 async function explainRefusedRows(
   attempt: CommitAttempt,
   { id, requests }: FailedCommit,
   refusal: Unmergeable,
-): Promise<boolean> {
+): Promise<void> {
   const { tx } = attempt;
   const { code, index, key, value } = refusal;
   if (code === "KHONSU_STORAGE_FORMAT") throw await otherRules(tx, key, id);
@@ -106,15 +102,8 @@ async function explainRefusedRows(
     const error = new ClusterError(code, message, { transactionId: id });
     throw Object.assign(error, { table: tableOfKey(key), index, value });
   }
-  if (code === "KHONSU_CONSTRAINT_VIOLATED" && !attempt.namesViolations) {
-    // Plain writes use the encoding that every release reads, whose refusal lacks index and value.
-    await tx.tables.keepsDefinitions(key);
-    attempt.namesViolations = true;
-    return true;
-  }
   const message = code === "KHONSU_SCHEMA_MISMATCH" ? await describeMismatch(tx, key) : undefined;
   if (message !== undefined) throw new ClusterError(code, message, { transactionId: id });
-  return false;
 }
 
 /**

@@ -95,7 +95,7 @@ class Claim implements OwnClaim {
       const response = await this.#host.shards.ask(shard, { kind: "claim", request });
       if (response.kind === "valid" && response.clock !== undefined) this.#host.observe(response.clock);
     } catch {
-      // Earlier releases reject the request. In an outage the attempt itself fails with the reason.
+      // In an outage the attempt itself fails with the reason.
     }
   }
 }

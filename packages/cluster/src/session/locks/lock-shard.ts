@@ -6,9 +6,8 @@ import { memoize } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { type AdvisoryLockRequest, LOCK_SHARD } from "../../ports/advisory-lock-request.ts";
 import type { LockResponse } from "../../ports/messages.ts";
-import type { ShardAccess } from "../../ports/shard-access.ts";
+import type { ShardAccess, ShardClient } from "../../ports/shard-access.ts";
 import { within } from "../../time/pause.ts";
-import type { ShardClient } from "../reported-versions.ts";
 
 /** How long the client waits before it sends a probe, and then for the response, in milliseconds. */
 const SILENCE_MS = 250;

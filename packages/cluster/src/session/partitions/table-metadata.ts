@@ -12,10 +12,8 @@ import {
   type TableMetadata,
   tableOfKey,
 } from "@khonsu/core/tables";
-import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { shardsWithKeys } from "../parts.ts";
-import { versionOfShard } from "../reported-versions.ts";
 import { ownMetadata } from "../tables/own-metadata.ts";
 import { converted } from "./layouts.ts";
 import { responding, searchingIfSilent } from "./silent-shards.ts";
@@ -43,7 +41,6 @@ function orLayout<T>({ host }: ClusterState, name: string, metadata: Promise<T>)
 async function learnLayout(host: ClusterState["host"], shard: number, name: string): Promise<boolean> {
   const { known, shards } = host;
   if (shard === shards.placement.shardOf(name)) return false;
-  if ((await versionOfShard(host, shard, { wanted: GUARDS_VERSION })) < GUARDS_VERSION) return false;
   const range = prefixRange(`${PARTITION_PREFIX}${name}\u0000`);
   const first = {
     range,

@@ -13,11 +13,9 @@ import {
   type TableGuards,
   type TableStore,
 } from "@khonsu/core/tables";
-import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
 import { hashOfRules } from "../../shard/tables/rule-guards.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { requireVersion } from "../tables/own-tables.ts";
 import { isByRow, lastRowsOf, replacesValue } from "../write-intent.ts";
 import { GuardLog, TableGuard } from "./guard-log.ts";
 
@@ -124,8 +122,8 @@ export class ClusterGuards implements TableGuards {
     return writes.get(name) !== undefined || reads.get(name) !== undefined;
   }
 
-  async requireRules(name: string): Promise<void> {
-    await requireVersion(this.#state, name, GUARDS_VERSION);
+  requireRules(name: string): void {
+    this.#state.checkConfinement(name);
     this.#guards.hasMetRules = true;
     this.#guardOf(name);
   }

@@ -37,7 +37,7 @@ export class TableGuard {
 
 export class GuardLog {
   readonly tables = new Map<string, TableGuard>();
-  /** False while no table has or gets a rule. The commit then stays one that earlier releases can apply. */
+  /** False while no table has or gets a rule. The commit then needs no guards for rules. */
   hasMetRules = false;
 }
 

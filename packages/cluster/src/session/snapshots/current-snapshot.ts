@@ -6,12 +6,11 @@
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../../ports/messages.ts";
-import { EARLIER_COMMITS_VERSION } from "../../shard/feature-versions.ts";
+import type { ShardClient } from "../../ports/shard-access.ts";
 import type { ReadRequest } from "../../shard/read.ts";
 import type { Validation } from "../../shard/validate.ts";
 import { earliestOf, FirstReads, type ReadResponse } from "../first-reads.ts";
 import type { Part } from "../parts.ts";
-import { reportedFeatures, type ShardClient, versionOfShard } from "../reported-versions.ts";
 import { ServedReads } from "./served-reads.ts";
 import { type ReaderOwner, type SnapshotReader, snapshotTime } from "./snapshot-reader.ts";
 import type { TransactionStart } from "./transaction-start.ts";
@@ -59,10 +58,7 @@ export class CurrentSnapshot implements SnapshotReader {
       else if (earliestOf(response) <= tx.snapshot!) break;
       else if (!(await this.advanceTo(earliestOf(response)))) {
         if (tx.isManaged || ++failures === CHECKS_MAX) throw missedCommit();
-        // A shard that knows no history cannot advance either, so the snapshot is all that it can serve.
-        response = await ((await this.knowsHistory(part.shard))
-          ? this.#check(part, request, true)
-          : tx.read(part, request, this.time()));
+        response = await this.#check(part, request);
       }
     }
     this.#hasServed = true;
@@ -86,16 +82,8 @@ export class CurrentSnapshot implements SnapshotReader {
   /** Asks the shard for its limit. Undefined while an earlier transaction is undecided there. */
   async fetchLimit(part: Part): Promise<CommitTimestamp | undefined> {
     const { start } = this.#tx;
-    if (start.limitOf(part) === undefined)
-      await this.#check(part, NOTHING, await this.knowsHistory(part.shard));
+    if (start.limitOf(part) === undefined) await this.#check(part, NOTHING);
     return start.limitOf(part);
-  }
-
-  /** Whether the shard tells earlier commits from concurrent ones. It switches to that version if it can. */
-  async knowsHistory(shard: number): Promise<boolean> {
-    const { host } = this.#tx;
-    await versionOfShard(host, shard, { wanted: EARLIER_COMMITS_VERSION });
-    return reportedFeatures(host.shards, shard).earlierCommits;
   }
 
   /** Resolves with false if something that was read differs at `timestamp`. */
@@ -114,7 +102,6 @@ export class CurrentSnapshot implements SnapshotReader {
     // Reads that bypass `fetch` are certified, so the read log is complete by the commit.
     const validations = this.#hasServed ? this.#served.validations(tx.snapshot!) : tx.validations();
     const checks = Array.from(validations, async ([shard, validation]) => {
-      if (!(await this.knowsHistory(shard))) return false;
       const response = await tx.request(shard, { kind: "validate", validation: { ...validation, upTo } });
       if (response.kind === "moved") tx.host.shards.placement.learn?.(response.layout);
       return response.kind === "valid";
@@ -135,15 +122,10 @@ export class CurrentSnapshot implements SnapshotReader {
     return response;
   }
 
-  async #read(part: Part, request: ReadRequest): Promise<ReadResponse> {
+  #read(part: Part, request: ReadRequest): Promise<ReadResponse> {
     const tx = this.#tx;
     const limit = tx.start.limitOf(part);
-    if (limit === undefined && !this.#unchecked.has(part.shard)) {
-      const knowsHistory = await this.knowsHistory(part.shard);
-      // Otherwise any concurrent commit would end a transaction that nobody runs again.
-      if (knowsHistory || tx.isManaged || tx.snapshot === undefined)
-        return this.#check(part, request, knowsHistory);
-    }
+    if (limit === undefined && !this.#unchecked.has(part.shard)) return this.#check(part, request);
     const time = this.time();
     return tx.read(
       part,
@@ -152,13 +134,9 @@ export class CurrentSnapshot implements SnapshotReader {
     );
   }
 
-  /** A shard that knows no history counts all its commits as earlier ones. */
-  async #check(part: Part, request: ReadRequest, knowsHistory: boolean): Promise<ReadResponse> {
+  async #check(part: Part, request: ReadRequest): Promise<ReadResponse> {
     const tx = this.#tx;
-    const time = this.time();
-    const response = await (knowsHistory
-      ? tx.read(part, request, time, { elapsedUs: tx.start.elapsedUs })
-      : tx.read(part, request, { ...time, kind: "at-least" }, {}));
+    const response = await tx.read(part, request, this.time(), { elapsedUs: tx.start.elapsedUs });
     if (response.awaitsEarlier !== true) tx.start.noteLimit(part, response.at);
     return response;
   }

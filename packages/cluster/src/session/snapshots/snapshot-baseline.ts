@@ -46,30 +46,14 @@ export async function checkBaselines(
     .filter(([, { writes }]) => writes.some(isBasedOnSnapshot))
     .map(([shard, request]) => partIn(tx, shard, request))
     .filter((part) => !isChecked(tx, part));
-  const limits = await Promise.all(parts.map((part) => limitOf(tx, part, refusal)));
+  // Unlike a limit that is requested now, that of a fresh snapshot does not depend on the time of a request.
+  const limits = await Promise.all(parts.map((part) => tx.freshLimit(part) ?? tx.current.fetchLimit(part)));
   const limit = Math.max(0, ...limits.map((each) => each ?? 0)) as CommitTimestamp;
   if (limits.includes(undefined) && isResolved) throw missedCommit();
   const isAhead = parts.length > 0 && limit > tx.snapshot!;
   if (!isResolved && (!isAhead || refusal.committedAt > limit)) return false;
   if (isAhead && !(await tx.current.advanceTo(limit))) throw missedCommit();
   return isAhead || wasChanged;
-}
-
-async function limitOf(
-  tx: ClusterState,
-  part: Part,
-  refusal: Conflict,
-): Promise<CommitTimestamp | undefined> {
-  // Unlike a limit that is requested now, this one does not depend on how long a request takes.
-  const fresh = tx.freshLimit(part);
-  if (fresh !== undefined) return fresh;
-  if (await tx.current.knowsHistory(part.shard)) return tx.current.fetchLimit(part);
-  // Such a shard counts every commit as an earlier one, which is too often wrong to fail a transaction for.
-  const isLikelyEarlier = tx.isManaged || refusal.committedAt <= tx.beforeStart;
-  if (isLikelyEarlier && tx.reads.shards().some((shard) => shard !== part.shard))
-    return tx.current.fetchLimit(part);
-  tx.start.noteLimit(part, tx.snapshot!);
-  return tx.snapshot;
 }
 
 function partIn(tx: ClusterState, shard: number, { epoch }: ShardTransaction): Part {

@@ -20,7 +20,7 @@ export interface SnapshotReader {
 }
 
 export interface ReadCheck {
-  readonly elapsedUs?: number;
+  readonly elapsedUs: number;
 }
 
 /** What a reader needs from its transaction. */

@@ -8,7 +8,6 @@ import { andThen } from "@khonsu/core/internal";
 import {
   type HandleStore,
   type HeapGuard,
-  hasSetNull,
   isSameKeyName,
   layoutOf,
   ownKeyOf,
@@ -26,7 +25,6 @@ import {
 import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
 import { chunksOf } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
-import { SET_NULL_VERSION } from "../../shard/feature-versions.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { waitingFor } from "../confinement.ts";
 import { valueOfTable } from "../partitions/table-values.ts";
@@ -35,7 +33,7 @@ import { addRows } from "./added-rows.ts";
 import { committedTables } from "./list-tables.ts";
 import { awaitLocalSnapshot, localTable } from "./local-table.ts";
 import { ownMetadata } from "./own-metadata.ts";
-import { prepareDefinition, requireDefinitions, requireVersion } from "./own-tables.ts";
+import { prepareDefinition } from "./own-tables.ts";
 import { ShardTable } from "./shard-table.ts";
 import { MissingRead, TableOperation } from "./table-operation.ts";
 import { declaredValue, putOf } from "./whole-writes.ts";
@@ -183,8 +181,7 @@ export class ClusterTables implements TableStore, HandleStore {
     if (!hasOnlyKey) return true;
     // TB-34: a working key serves changes of rows as it is. Declaring it within this transaction would fetch
     // all rows, and conflict with every other writer.
-    if (ownKeyOf(tables.known(name)) === keyColumn && write?.ownsDefinition !== true) return false;
-    return this.#operation.awaited("version", () => tables.keepsDefinitions(name));
+    return ownKeyOf(tables.known(name)) !== keyColumn || write?.ownsDefinition === true;
   }
 
   declare(change: () => MaybePromise<void>): void {
@@ -249,15 +246,13 @@ export class ClusterTables implements TableStore, HandleStore {
     putOf(this.#state, key, rows, options)();
   }
 
-  async replaceTable(
+  replaceTable(
     key: string,
     rows: RecordBatch,
     definition: TableDefinition | undefined,
     options: WriteOptions | undefined,
-  ): Promise<void> {
+  ): void {
     const state = this.#state;
-    if (definition !== undefined) await requireDefinitions(state, key);
-    if (hasSetNull(definition?.rules)) await requireVersion(state, key, SET_NULL_VERSION);
     const { layouts } = state.host.known;
     if (layoutOf(key, definition) !== undefined && !layouts.has(key))
       layouts.set(key, { layout: undefined, isConfirmed: true });
@@ -266,7 +261,6 @@ export class ClusterTables implements TableStore, HandleStore {
   }
 
   async changeDefinition(key: string, change: TableChange): Promise<void> {
-    if (hasSetNull(change.rules)) await requireVersion(this.#state, key, SET_NULL_VERSION);
     (await prepareDefinition(this.#state, key, change))();
   }
 

@@ -13,15 +13,10 @@ import {
 } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
 import { chunksOf, decodeBatches, type StoredValue } from "@khonsu/core/values";
-import { TABLES_VERSION } from "../../shard/feature-versions.ts";
-import type { RangeResult } from "../../shard/read.ts";
-import { summaryOf } from "../../shard/tables/table-summary.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { holds, KeysMoved, type Part, partsOf } from "../parts.ts";
-import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
-import { featuresOf } from "../shard-features.ts";
+import { holds, KeysMoved, partsOf } from "../parts.ts";
 
 const PAGE_KEYS = 4096;
 const PAGE_BYTES = 2 ** 20;
@@ -56,6 +51,7 @@ export async function committedTables(
   isListed: ListOptions["isListed"] = () => true,
 ): Promise<TableSummary[]> {
   const { placement } = state.host.shards;
+  const summariesFrom = Math.min(bytesMin, Number.MAX_SAFE_INTEGER);
   const tables: TableSummary[] = [];
   const pending = partsOf(placement, range)
     .filter(({ shard }) => isListed(shard))
@@ -63,14 +59,14 @@ export async function committedTables(
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     const { part, range } = next;
     try {
-      const page = await fetchPage(state, part, range, bytesMin);
-      if (page === undefined) continue;
-      const { covered, entries, isCut, summaries } = page;
+      const page = { range, isReverse: false, limit: PAGE_KEYS, bytesMax: PAGE_BYTES, summariesFrom };
+      const { ranges } = await state.fetch(part, { keys: [], ranges: [page] });
+      const { covered, isCut, summaries } = ranges[0]!;
       state.followKeys();
       state.reads.addListedRange(part, covered);
       if (isCut) pending.push({ part, range: { ...range, low: `${covered.high}\u0000` } });
-      const found = summaries ?? entries.map(({ key, value }) => ({ key, ...summaryOf(value!) }));
-      for (const { key, rows, bytes, definition, columns } of found.filter(({ key }) => holds(part, key))) {
+      const held = summaries!.filter(({ key }) => holds(part, key));
+      for (const { key, rows, bytes, definition, columns } of held) {
         const schema = columns.length === 0 ? new Schema([]) : decodeBatches(columns)[0]!.schema;
         tables.push({
           key,
@@ -88,37 +84,4 @@ export async function committedTables(
     }
   }
   return tables;
-}
-
-/**
- * A shard of an earlier feature version has no declared tables and produces no summaries. It sends its values
- * if all are wanted, and is skipped otherwise.
- */
-async function fetchPage(
-  state: ClusterState,
-  part: Part,
-  range: KeyRange,
-  bytesMin: number,
-): Promise<RangeResult | undefined> {
-  const page = { range, isReverse: false, limit: PAGE_KEYS, bytesMax: PAGE_BYTES };
-  const hasSummaries = await makesSummaries(state, part);
-  if (!hasSummaries && bytesMin > 0) return undefined;
-  const summariesFrom = hasSummaries ? Math.min(bytesMin, Number.MAX_SAFE_INTEGER) : undefined;
-  const { ranges } = await state.fetch(part, { keys: [], ranges: [{ ...page, summariesFrom }] });
-  return ranges[0];
-}
-
-async function makesSummaries(state: ClusterState, part: Part): Promise<boolean> {
-  const { shards } = state.host;
-  if (state.consistency === "available" || reportedFeatures(shards, part.shard).tables) return true;
-  // The snapshot is taken first, so that it contains no table that was declared after the response.
-  if (state.snapshot === undefined) await state.fetch(part, { keys: [], ranges: [] });
-  const response = await callPassively(shards, part.shard);
-  // The read reports that the shard was removed.
-  if (response?.kind === "moved") return true;
-  const version =
-    response?.kind === "featureVersion"
-      ? response.version
-      : await versionOfShard(state.host, part.shard, { wanted: TABLES_VERSION, isExact: true });
-  return featuresOf(version).tables;
 }

@@ -29,12 +29,10 @@ import {
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { KeyValue, Rows } from "@khonsu/core/values";
 import type { LocalLocks, LocalValue } from "../../ports/shard-access.ts";
-import { PARTIAL_RECORDS_VERSION } from "../../shard/feature-versions.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
-import { refreshVersion, reportedFeatures } from "../reported-versions.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";
 import { LockedTable } from "./locked-table.ts";
 import { ShardTable, UNCOUNTED_ROWS_MAX } from "./shard-table.ts";
@@ -61,7 +59,7 @@ export function localTable(state: ClusterState, name: string): LocalTable | unde
  * @throws MissingRead
  */
 export function awaitLocalSnapshot(state: ClusterState, name: string): void {
-  if (state.snapshot !== undefined || !state.isReadOnly || !state.supportsTables(name)) return;
+  if (state.snapshot !== undefined || !state.isReadOnly) return;
   const taking = state.takeLocalSnapshot(wholeTable(name));
   if (taking !== undefined) throw new MissingRead(taking);
 }
@@ -91,7 +89,6 @@ class LocalTable implements TableAccess {
   /** The table without rows, to which buffers belong. It keeps no version in memory. */
   readonly #columns: Table;
   readonly #operation: TableOperation;
-  readonly #takesPartialRows: boolean;
   readonly #locks: LocalLocks | undefined;
   /** Set for an operation whose accesses have to be tested for locks. */
   #locked: LockedTable | undefined = undefined;
@@ -111,16 +108,12 @@ class LocalTable implements TableAccess {
     this.table = this.#columns = emptyTable(name, this.metadata.schema, this.metadata.definition, keyColumn!);
     this.#operation = new TableOperation(state);
     const { shards } = state.host;
-    const shard = shards.placement.shardOf(name);
-    this.#locks = shards.locksOf?.(shard);
-    this.#takesPartialRows = reportedFeatures(shards, shard).partialRecords;
-    if (!this.#takesPartialRows && !state.isReadOnly)
-      refreshVersion(state.host, shard, PARTIAL_RECORDS_VERSION);
+    this.#locks = shards.locksOf?.(shards.placement.shardOf(name));
   }
 
   static open(state: ClusterState, name: string): LocalTable | undefined {
     const { host, tables } = state;
-    if (host.shards.readLocally === undefined || !state.supportsTables(name)) return undefined;
+    if (host.shards.readLocally === undefined) return undefined;
     if (tables.isKnown(name) && tables.known(name)?.definition === undefined) return undefined;
     const value = state.readLocally(metadataRead(name));
     const rows = value?.value.definition === undefined ? undefined : value.value.table;
@@ -159,7 +152,7 @@ class LocalTable implements TableAccess {
   }
 
   get writesWholeRows(): boolean {
-    return !this.#takesPartialRows || (this.buffer?.rows.length ?? 0) >= PARTIAL_ROWS_MAX;
+    return (this.buffer?.rows.length ?? 0) >= PARTIAL_ROWS_MAX;
   }
 
   /** A shard treats each read of rows as a read of the definition. */

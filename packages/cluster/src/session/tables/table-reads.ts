@@ -21,14 +21,13 @@ import {
   withDefinition,
 } from "@khonsu/core/tables";
 import { chunksOf, type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
-import { TABLES_VERSION } from "../../shard/feature-versions.ts";
+import type { ShardClient } from "../../ports/shard-access.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
 import { readNewestRows, type ShardRequester } from "../newest-reads.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
-import type { ShardClient, VersionRequest } from "../reported-versions.ts";
 import type { WriteIntent } from "../write-intent.ts";
 import type { KnownTables } from "./known-tables.ts";
 
@@ -49,9 +48,6 @@ interface ReadingState extends ShardRequester {
   readonly reads: ReadLog;
   readonly writes: { get(key: string): WriteIntent | undefined };
   readonly host: ShardClient & { readonly known: KnownTables };
-  supportsTables(key: string): boolean;
-  versionOf(key: string, request: VersionRequest): Promise<number>;
-  checkConfinement(key: string): void;
   committed(key: string, isLookup: boolean): Promise<SeenKey>;
   fetchCells(read: RowsRead): MaybePromise<FoundCells>;
   fetchRows(read: RowsRead): Promise<FoundRows>;
@@ -68,10 +64,7 @@ export class TableReads {
   readonly #metadata = new Map<string, TableMetadata | undefined>();
 
   /** The results of `peek`. They may be newer than the snapshot, so no read uses them. */
-  readonly #peeked = new Map<
-    string,
-    { metadata: TableMetadata | undefined; at: CommitTimestamp } | undefined
-  >();
+  readonly #peeked = new Map<string, { metadata: TableMetadata | undefined; at: CommitTimestamp }>();
 
   readonly #rowCounts = new Map<string, number>();
 
@@ -112,10 +105,9 @@ export class TableReads {
   /** Fetches the metadata for `seen`. It takes no snapshot, so a blind write still conflicts with nothing. */
   async peek(key: string): Promise<void> {
     if (this.hasSeen(key)) return;
-    const hasMetadata = await this.hasVersion(key, TABLES_VERSION, false);
-    const response = hasMetadata ? await readNewestRows(this.#state, metadataRead(key)) : undefined;
-    const metadata = response?.found && metadataIn(response, schemaIn(response.found));
-    this.#peeked.set(key, response && { metadata, at: response.at });
+    const response = await readNewestRows(this.#state, metadataRead(key));
+    const metadata = response.found && metadataIn(response, schemaIn(response.found));
+    this.#peeked.set(key, { metadata, at: response.at });
     this.#state.host.known.note(key, metadata?.definition);
   }
 
@@ -153,11 +145,9 @@ export class TableReads {
 
   /** Like `metadata`, but always asks the shard. */
   async fetchMetadata(key: string): Promise<TableMetadata | undefined> {
-    const found = (await this.keepsDefinitions(key))
-      ? await this.#state.fetchRows(metadataRead(key))
-      : undefined;
-    this.#rowCounts.set(key, found?.count ?? 0);
-    if (found?.found !== undefined) return this.note(found, schemaIn(found.found));
+    const found = await this.#state.fetchRows(metadataRead(key));
+    this.#rowCounts.set(key, found.count ?? 0);
+    if (found.found !== undefined) return this.note(found, schemaIn(found.found));
     const { value, definition } = await this.#state.committed(key, true);
     // Under read committed the table may have been partitioned in between.
     if (definition !== undefined) return this.#metadata.get(key);
@@ -174,8 +164,8 @@ export class TableReads {
     if (write?.ownsDefinition === true && write.inheritsDefinition !== true) return;
     const peeked = this.isKnown(key) ? undefined : this.#peeked.get(key);
     if (peeked !== undefined) state.reads.peeked = (state.reads.peeked ?? new Map()).set(key, peeked.at);
-    // An absent table has been read as a key, and so has any table in a shard of an earlier release.
-    if ((peeked ?? this.known(key)) !== undefined && state.supportsTables(key))
+    // An absent table has been read as a key.
+    if ((peeked ?? this.known(key)) !== undefined)
       state.reads.rows.addQuery(key, this.seen(key)?.keyColumn ?? "", "");
   }
 
@@ -234,7 +224,7 @@ export class TableReads {
     this.note({ key, definition, version, keyColumn: keyNameOf(definitionIn(definition).key) }, value.schema);
   }
 
-  /** A committed value with its key and its definition, in a shard that may have declared tables. */
+  /** A committed value with its key and its definition. */
   async withMetadata(key: string, read: StoredValue | undefined): Promise<StoredValue | undefined> {
     let value = read;
     for (let attempt = 1; value !== undefined; attempt++) {
@@ -294,14 +284,13 @@ export class TableReads {
   /**
    * As `BatchTable.changesSince`, without the transaction's writes.
    *
-   * @param keys rows whose `positions` are wanted, by the key of the table. An earlier release gives none.
+   * @param keys rows whose `positions` are wanted, by the key of the table.
    */
   async changesSince(
     key: string,
     since: number | undefined,
     keys: readonly KeyValue[],
   ): Promise<(TableVersion & { readonly positions: readonly number[] | undefined }) | undefined> {
-    if (!(await this.keepsDefinitions(key))) return undefined;
     const query = WHOLE_TABLE_QUERY;
     const response = await this.#state.fetchRows({
       key,
@@ -323,22 +312,6 @@ export class TableReads {
     };
     const difference = updated && deleted ? { updated, deleted, rows } : undefined;
     return { version, schema: rows.schema, difference, committed, positions: ofKeys ?? undefined };
-  }
-
-  /** Whether the shard of `key` may have declared tables. @throws as `hasVersion` */
-  keepsDefinitions(key: string): Promise<boolean> {
-    return this.hasVersion(key, TABLES_VERSION, true);
-  }
-
-  /**
-   * Whether the shard of `key` has at least this feature version.
-   *
-   * @param isExact whether to ask again although the shard has recently reported an earlier version
-   * @throws ClusterError `KHONSU_UNAVAILABLE` if it cannot be reached
-   */
-  async hasVersion(key: string, wanted: number, isExact: boolean): Promise<boolean> {
-    this.#state.checkConfinement(key);
-    return (await this.#state.versionOf(key, { wanted, isExact })) >= wanted;
   }
 }
 

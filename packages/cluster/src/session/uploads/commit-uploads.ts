@@ -3,13 +3,12 @@
  * the commit for which the rows are unchanged.
  */
 import { codeOf } from "@khonsu/core/errors";
-import { ClusterError, type ClusterErrorCode } from "../../errors.ts";
+import type { ClusterError } from "../../errors.ts";
 import { changedRows } from "../../shard/rows-change.ts";
 import type { ShardTransaction, UploadReference } from "../../shard/transaction.ts";
 import { mapPayloads, uploadApplyMs } from "../../shard/uploads/payloads.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { SentRows } from "./row-sender.ts";
-import { takesUploads } from "./upload.ts";
 import { Uploader } from "./uploader.ts";
 
 type Requests = ReadonlyMap<number, ShardTransaction>;
@@ -57,27 +56,19 @@ export class CommitUploads {
   }
 
   /** From now on all rows are uploaded. @throws the refusal if that cannot help */
-  async afterRefusal(refusal: ClusterError): Promise<void> {
+  afterRefusal(refusal: ClusterError): void {
     if (this.#isTooLarge) throw refusal;
     this.#isTooLarge = true;
-    for (const { key } of this.#tx.writes.entries) {
-      if (await takesUploads(this.#tx.host, key)) continue;
-      const message = `${refusal.message}. Larger transactions are possible once all nodes of the cluster run a release with uploads and are reachable`;
-      throw new ClusterError(refusal.code as ClusterErrorCode, message, { cause: refusal });
-    }
   }
 
   /** The requests with references instead of rows, and with a timestamp from after the uploads. */
   async apply(requests: Requests): Promise<Requests> {
     const tx = this.#tx;
-    if (!this.#isTooLarge && !tx.hasUploads) {
-      const message = "Cannot commit: the transaction is larger than the maximum of limits.messageBytes";
-      await this.afterRefusal(new ClusterError("KHONSU_TRANSACTION_TOO_LARGE", message));
-    }
+    if (!tx.hasUploads) this.#isTooLarge = true;
     const applied: [number, ShardTransaction][] = [];
     for (const [shard, request] of requests) applied.push([shard, await this.#applyTo(shard, request)]);
     const proposed = tx.host.clock.next();
-    // UP-11: only a shard that takes guards knows the field. Each one with a partition does.
+    // UP-11
     const applyMs = applied.length > 1 ? Math.floor(uploadApplyMs(new Map(applied))) : 0;
     // A transaction that has read nothing takes its snapshot at the commit.
     const timed = (request: ShardTransaction): ShardTransaction => ({

@@ -2,8 +2,6 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { PartitionLayout } from "@khonsu/core/tables";
 import { concatWidening } from "@khonsu/core/values";
-import { GUARDS_VERSION } from "../../shard/feature-versions.ts";
-import { needsUpgrade, versionOfOwner } from "../reported-versions.ts";
 import { Uploader, type UploadHost } from "./uploader.ts";
 
 /** @internal Rows that are stored in a shard. */
@@ -80,16 +78,9 @@ export class RowSender {
   }
 
   async #send(key: string, batch: RecordBatch, firstRow: number | undefined): Promise<Uploader> {
-    if (this.layout !== undefined && !this.sent.has(key)) await this.#requirePartitions(key);
     const sent = this.sent.get(key) ?? { uploader: await Uploader.begin(this.#host, key, 0), parts: 0 };
     this.sent.set(key, sent);
     sent.parts += await sent.uploader.addRows(key, batch, firstRow);
     return sent.uploader;
-  }
-
-  /** The question also raises the version of a shard that has never been used. */
-  async #requirePartitions(key: string): Promise<void> {
-    const version = await versionOfOwner(this.#host, key, { wanted: GUARDS_VERSION, isExact: true });
-    if (version < GUARDS_VERSION) throw needsUpgrade(this.#key);
   }
 }

@@ -5,10 +5,7 @@ import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
-import { UPLOADS_VERSION } from "../../shard/feature-versions.ts";
-import { versionOfOwner } from "../reported-versions.ts";
 import { CheckedUpload, type SentUpload, type Transact } from "../rules/ruled-upload.ts";
-import { featuresOf } from "../shard-features.ts";
 import { RowSender } from "./row-sender.ts";
 import type { UploadHost } from "./uploader.ts";
 
@@ -95,11 +92,7 @@ export async function uploadRows(
       waiting.push(batch);
       bytes += batch.data.byteLength + BATCH_BYTES;
       if (sender === undefined && mayUpload && bytes > inlineBytes) {
-        // With nodes of earlier releases the rows may still fit into a message. Otherwise the commit reports
-        // that.
-        const rules = (await takesUploads(host, key))
-          ? await CheckedUpload.begin(key, batch, mode, transact)
-          : "in memory";
+        const rules = await CheckedUpload.begin(key, batch, mode, transact);
         if (rules === "in memory") mayUpload = false;
         else checked = rules;
         const layout = layoutOf(key, checked?.batches.table.definition ?? definition);
@@ -129,8 +122,3 @@ export async function uploadRows(
 
 /** The approximate memory of a batch without its buffers. */
 const BATCH_BYTES = 1024;
-
-/** UP-6. @throws ClusterError `KHONSU_UNAVAILABLE` */
-export async function takesUploads(host: UploadHost, key: string): Promise<boolean> {
-  return featuresOf(await versionOfOwner(host, key, { wanted: UPLOADS_VERSION, isExact: true })).uploads;
-}

@@ -6,10 +6,11 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { ClusterError } from "../../errors.ts";
 import type { ShardRequest, ShardResponse } from "../../ports/messages.ts";
+import type { ShardClient } from "../../ports/shard-access.ts";
 import type { UploadReference } from "../../shard/transaction.ts";
 import { hashOfPiece, hashOfUpload } from "../../shard/uploads/uploads.ts";
 import { jittered, pause } from "../../time/pause.ts";
-import type { ShardClient } from "../reported-versions.ts";
+import { learnVersion } from "../reported-versions.ts";
 import { encodeParts } from "./parts.ts";
 
 type UploadRequest = Extract<ShardRequest, { kind: "upload" }>;
@@ -70,6 +71,8 @@ export class Uploader {
     onPiece: () => void = () => {},
   ): Promise<Uploader> {
     const uploader = new Uploader(host, key, onPiece);
+    // UP-6: a leader of 0.5.0 refuses uploads until its shard has switched.
+    await learnVersion(host, uploader.#shard);
     const { pieceBytesMax, timeoutMs } = await uploader.#callOwner({ step: "renew", expectedBytes });
     uploader.#pieceBytesMax = pieceBytesMax;
     uploader.#renewEvery(Math.min(timeoutMs / 4, 5000));

@@ -9,7 +9,7 @@
  * A slow consumer needs no buffer. Each shard is polled again when its last response is consumed, and keeps
  * its commits as long as its snapshots. The watch of a slower consumer ends with `KHONSU_WATCH_TOO_OLD`.
  */
-import type { ChangedPart, ChangedRows, Runtime, WatchOptions } from "@khonsu/core";
+import type { ChangedPart, ChangedRows, WatchOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { checkWatchOptions } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
@@ -20,7 +20,7 @@ import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangedKey, ChangeSet } from "../../shard/changes.ts";
 import { byCodeUnits } from "../../shard/transaction.ts";
 import { partsOf } from "../parts.ts";
-import { type Changes, featuresFor, requestChanges, ShardWatch } from "./shard-watch.ts";
+import { type Changes, requestChanges, ShardWatch } from "./shard-watch.ts";
 import { WatchStarting } from "./starting-watches.ts";
 import {
   ALL_KEYS,
@@ -65,7 +65,6 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   readonly #range: KeyRange;
   /** The keys whose shards it follows. */
   #scope: KeyRange;
-  readonly #runtime: Runtime | undefined;
   readonly #shards = new Set<ShardWatch>();
   /** Keys that have moved, and wait for other keys that have the same new owner. */
   #moved: readonly Cursor[] = [];
@@ -87,13 +86,11 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
   readonly started: Promise<void>;
 
   /**
-   * @param runtime the session's runtime. Without it the watch may report no row changes.
    * @throws KhonsuError `KHONSU_INVALID_RANGE`; ClusterError `KHONSU_INVALID_OPTION`.
    */
-  constructor(access: ShardAccess, options: ClusterWatchOptions, runtime?: Runtime) {
+  constructor(access: ShardAccess, options: ClusterWatchOptions) {
     this.#access = access;
     this.#range = checkWatchOptions(options, ["resume"]);
-    this.#runtime = runtime;
     this.#scope = scopeOf(access.placement, this.#range, options);
     const cursors = cursorsOf(access.placement, this.#scope, options);
     this.#aborted = whenAborted(options.signal);
@@ -140,13 +137,12 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
       const scope = this.#scope;
       const pending = partsOf(this.#access.placement, scope).map(async (part) => {
         const { epoch, shard } = part;
-        const { watchedPartitions } = await featuresFor(this.#access, this.#runtime, shard);
-        const partitions = watchedPartitions && { takesPartitions: true, seeksMarkers: scope !== ALL_KEYS };
+        const seeksMarkers = scope !== ALL_KEYS;
         const now = await requestChanges(this.#access, shard, {
           after: undefined,
           range,
           epoch,
-          ...partitions,
+          seeksMarkers,
         });
         if (now?.hasMarkers === true) this.#scope = ALL_KEYS;
         return now && starting.earliest({ part, after: now.upTo });
@@ -168,7 +164,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
     const byShard = Map.groupBy(cursors, ({ part }) => part.shard);
     return Array.from(
       byShard.values(),
-      (own) => new ShardWatch(this.#access, own, this.#range, this.#runtime, this.#scope !== ALL_KEYS),
+      (own) => new ShardWatch(this.#access, own, this.#range, this.#scope !== ALL_KEYS),
     );
   }
 

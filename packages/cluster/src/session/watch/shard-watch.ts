@@ -3,16 +3,12 @@
  * their order even if its keys came from several shards (SH-18).
  */
 
-import type { Runtime } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import { ClusterError } from "../../errors.ts";
 import { WATCH_TIMEOUT_MS } from "../../ports/messages.ts";
 import type { ShardAccess } from "../../ports/shard-access.ts";
 import type { ChangeSet, ChangesResult } from "../../shard/changes.ts";
-import { WATCHED_PARTITIONS_VERSION } from "../../shard/feature-versions.ts";
 import { holds } from "../parts.ts";
-import { callPassively, reportedFeatures, versionOfShard } from "../reported-versions.ts";
-import type { ShardFeatures } from "../shard-features.ts";
 import { advanced, type Cursor } from "./watch-position.ts";
 import { WatchedTables } from "./watched-tables.ts";
 
@@ -23,7 +19,6 @@ export class ShardWatch {
   readonly epoch: number | undefined;
   readonly #access: ShardAccess;
   readonly #range: KeyRange;
-  readonly #runtime: Runtime | undefined;
   readonly #tables = new WatchedTables();
   #cursors: readonly Cursor[];
   /** `#tables` has seen every change after this timestamp. */
@@ -34,19 +29,12 @@ export class ShardWatch {
    * @param cursors at least one, all of one shard and epoch
    * @param seeksMarkers whether the first responses have to tell of the partitioned tables that exist already
    */
-  constructor(
-    access: ShardAccess,
-    cursors: readonly Cursor[],
-    range: KeyRange,
-    runtime: Runtime | undefined,
-    seeksMarkers: boolean,
-  ) {
+  constructor(access: ShardAccess, cursors: readonly Cursor[], range: KeyRange, seeksMarkers: boolean) {
     this.shard = cursors[0]!.part.shard;
     this.epoch = cursors[0]!.part.epoch;
     this.#access = access;
     this.#cursors = cursors;
     this.#range = range;
-    this.#runtime = runtime;
     this.#followedFrom = this.#after;
     this.#seeksMarkers = seeksMarkers;
   }
@@ -67,33 +55,15 @@ export class ShardWatch {
 
   /** The next commits; undefined if keys of the shard have moved. Call `advance` before the next call. */
   async next(): Promise<Changes | undefined> {
-    const reported = reportedFeatures(this.#access, this.shard);
-    const { rows, tables, watchedPartitions } = reported.tables
-      ? reported
-      : await featuresFor(this.#access, this.#runtime, this.shard);
-    let changes = await this.#call(
-      watchedPartitions,
-      rows ? this.#followedFrom : undefined,
-      tables || undefined,
-    );
+    let changes = await this.#call(this.#followedFrom);
     if (changes !== undefined && !this.#tables.canFollow(changes.commits)) {
       // The response has changed rows of a table that this watch lacks. Whole values are larger, so their
       // response can end at an earlier commit.
-      changes = await this.#call(watchedPartitions, undefined);
+      changes = await this.#call(undefined);
       if (changes !== undefined) this.#followedFrom = changes.upTo;
     }
-    if (!watchedPartitions && changes !== undefined) {
-      // The shard may have been upgraded since, and the response would then lack the changes of partitions.
-      // A request that may raise the version waits for every silent node, and would delay each response.
-      const current = await callPassively(this.#access, this.shard);
-      if (reportedFeatures(this.#access, this.shard).watchedPartitions) return this.next();
-      if (current?.kind === "moved") {
-        this.#access.placement.learn?.(current.layout);
-        return undefined;
-      }
-    }
     // Only a replica that is past the position has all markers from before it.
-    if (watchedPartitions && changes !== undefined && changes.upTo > this.#after) this.#seeksMarkers = false;
+    if (changes !== undefined && changes.upTo > this.#after) this.#seeksMarkers = false;
     return changes && { ...changes, commits: this.#unreported(this.#tables.follow(changes.commits)) };
   }
 
@@ -101,19 +71,14 @@ export class ShardWatch {
     return Math.min(...this.#cursors.map(({ after }) => after)) as CommitTimestamp;
   }
 
-  #call(
-    takesPartitions: boolean,
-    toldFrom: CommitTimestamp | undefined,
-    supportsTables?: boolean,
-  ): Promise<Changes | undefined> {
+  #call(toldFrom: CommitTimestamp | undefined): Promise<Changes | undefined> {
     const { epoch, shard } = this;
     return requestChanges(this.#access, shard, {
       after: this.#after,
       range: this.#range,
       epoch,
       toldFrom,
-      supportsTables,
-      ...(takesPartitions && { takesPartitions, seeksMarkers: this.#seeksMarkers }),
+      seeksMarkers: this.#seeksMarkers,
     });
   }
 
@@ -131,30 +96,13 @@ export class ShardWatch {
   }
 }
 
-/**
- * Without a runtime, they are those that the shard has reported so far.
- *
- * @throws ClusterError `KHONSU_UNAVAILABLE`
- */
-export async function featuresFor(
-  shards: ShardAccess,
-  runtime: Runtime | undefined,
-  shard: number,
-): Promise<ShardFeatures> {
-  if (runtime !== undefined)
-    await versionOfShard({ shards, runtime }, shard, { wanted: WATCHED_PARTITIONS_VERSION });
-  return reportedFeatures(shards, shard);
-}
-
 interface ChangesRequest {
   /** Undefined: the response has no commits, and its `upTo` is the current timestamp. */
   readonly after: CommitTimestamp | undefined;
   readonly range: KeyRange;
   readonly epoch: number | undefined;
   readonly toldFrom?: CommitTimestamp | undefined;
-  readonly supportsTables?: boolean | undefined;
-  readonly takesPartitions?: boolean | undefined;
-  readonly seeksMarkers?: boolean | undefined;
+  readonly seeksMarkers: boolean;
 }
 
 /**
@@ -166,7 +114,8 @@ export async function requestChanges(
   shard: number,
   request: ChangesRequest,
 ): Promise<Changes | undefined> {
-  const response = await access.ask(shard, { kind: "changes", ...request }, WATCH_TIMEOUT_MS);
+  const sent = { kind: "changes", ...request, supportsTables: true, takesPartitions: true } as const;
+  const response = await access.ask(shard, sent, WATCH_TIMEOUT_MS);
   if (response.kind === "changes") return response;
   if (response.kind === "snapshot-too-old") {
     const message = `Cannot watch from ${request.after}: commits up to ${response.floor} are no longer retained`;

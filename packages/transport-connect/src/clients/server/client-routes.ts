@@ -5,7 +5,6 @@
 import type { ConnectRouter } from "@connectrpc/connect";
 import type { CommitCoordinator, ShardAccess } from "@khonsu/cluster";
 import type { HybridClock } from "@khonsu/cluster/internal";
-import { EarlierClients } from "@khonsu/cluster/internal";
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { Budget } from "../../flow/budget.ts";
 import { Health } from "../../gen/grpc/health/v1/health_pb.ts";
@@ -114,7 +113,6 @@ export function clientRoutes(options: ClientRoutesOptions): ClientRoutes {
     shards,
     coordinator,
     validator,
-    earlierClients: new EarlierClients({ shards, runtime }),
     limits,
     held,
     smallBytes,

@@ -24,13 +24,7 @@ import {
   ReplySchema,
 } from "../../gen/khonsu/client/v1/client_pb.ts";
 import type { FlushScheduler } from "../../grpc/flush-scheduler.ts";
-import {
-  FRAME_BYTES,
-  MIGRATIONS_VERSION,
-  PROTOCOL_VERSION_MAX,
-  PROTOCOL_VERSION_MIN,
-  probesOf,
-} from "../protocol.ts";
+import { FRAME_BYTES, PROTOCOL_VERSION_MAX, PROTOCOL_VERSION_MIN, probesOf } from "../protocol.ts";
 import type { ReceivedRequest, ReplyItem } from "../session-codec.ts";
 import { type CallMemory, memoryKey } from "./call-memory.ts";
 import { toConnectError } from "./client-error.ts";
@@ -105,11 +99,9 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
   const version = Math.min(versionMax, PROTOCOL_VERSION_MAX);
   const { placement, dispatcher, limits } = options;
   const { keys } = placement;
-  const hasMigrations = keys !== undefined && keys.migrations.length > 0;
-  const least = hasMigrations ? MIGRATIONS_VERSION : PROTOCOL_VERSION_MIN;
-  if (version < Math.max(versionMin, least)) {
-    const ours = `${least} to ${PROTOCOL_VERSION_MAX}`;
-    const message = `Cannot serve the client: it speaks versions ${versionMin} to ${versionMax}, this node ${ours}`;
+  if (version < Math.max(versionMin, PROTOCOL_VERSION_MIN)) {
+    const ours = `${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`;
+    const message = `Cannot serve the client: it speaks versions ${versionMin} to ${versionMax}, this node ${ours}. Upgrade the older one`;
     throw new TransportError("KHONSU_PROTOCOL_VERSION", message);
   }
   const { clusterId, node, delimiter, members } = options.describe();
@@ -126,7 +118,7 @@ function describe(request: DescribeRequest, options: ClientServiceOptions): Desc
     questionBytesMax: limits.callBytesMax,
   });
   if (delimiter !== undefined) response.delimiter = delimiter;
-  if (hasMigrations) response.keyLayout = encodeKeyLayout(keys);
+  if (keys !== undefined && keys.migrations.length > 0) response.keyLayout = encodeKeyLayout(keys);
   return response;
 }
 

@@ -50,7 +50,6 @@ function deskWith(limits: Partial<DispatcherLimits>, given?: ShardAccess) {
       shards,
       coordinator,
       validator,
-      earlierClients: { check: async (_, __, response) => response },
       limits: all,
       held,
       smallBytes: 0,

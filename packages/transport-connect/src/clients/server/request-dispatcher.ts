@@ -12,7 +12,6 @@ import {
 import {
   type CoordinatorRequest,
   decodeCoordinatorRequest,
-  type EarlierClients,
   encodeCommitResult,
   pooledShardResponse,
 } from "@khonsu/cluster/internal";
@@ -56,7 +55,6 @@ export interface DispatcherOptions {
   readonly shards: ShardAccess;
   readonly coordinator: CommitCoordinator;
   readonly validator: RequestValidator;
-  readonly earlierClients: Pick<EarlierClients, "check">;
   readonly limits: DispatcherLimits;
   /** Holds large responses for which a client has no room. */
   readonly held: HeldResponses;
@@ -127,6 +125,10 @@ export class RequestDispatcher {
     try {
       if (body === undefined)
         throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot serve the request: it is empty");
+      if (!request.knowsPartitions) {
+        const message = "Cannot serve the client: it is of a release before 0.5.0. Upgrade it";
+        throw new ClusterError("KHONSU_PROTOCOL_VERSION", message);
+      }
       const piece = this.#options.held.pieceFor(body, mine.room());
       if (piece !== undefined) reply(request.number, piece, onReply);
       else if (shard === undefined) this.#coordinate(request, body, mine, onReply);
@@ -156,7 +158,7 @@ export class RequestDispatcher {
     mine: Account,
     onReply: OnReply,
   ): void {
-    const { earlierClients, validator, shards } = this.#options;
+    const { validator, shards } = this.#options;
     const decoded = decodeShardRequest(body);
     validator.checkShardRequest(shard, decoded);
     // A claim makes writers wait, and a build takes memory.
@@ -164,12 +166,9 @@ export class RequestDispatcher {
     if (mine.principal !== undefined && isOfWriter) assertMayWrite(mine.principal());
     const kind = isWait(decoded) ? "waits" : "calls";
     this.#enter(kind, body.length, mine);
-    const { knowsPartitions, timeoutMs } = request;
+    const { timeoutMs } = request;
     const timeout = timeoutMs === 0 ? undefined : Math.min(timeoutMs, TIMEOUT_MAX_MS);
-    const run = () => {
-      const call = shards.ask(shard, decoded, timeout);
-      return knowsPartitions ? call : call.then((response) => earlierClients.check(shard, decoded, response));
-    };
+    const run = () => shards.ask(shard, decoded, timeout);
     // SH-23: without a majority the directory may never publish the layout that the client will use next.
     const runLearning = async () => {
       const response = await run();

@@ -1,0 +1,90 @@
+/** TX-38: how a node brings shards to the version at which they serve, beside nodes of other releases. */
+import { systemRuntime } from "@khonsu/core";
+import { tableFromArrays } from "apache-arrow";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { ClusterError } from "../errors.ts";
+import type { Placement } from "../placement/placement.ts";
+import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
+import { ClusterSession } from "../session/cluster-session.ts";
+import { MERGE_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
+import { ClusterNode } from "./cluster-node.ts";
+
+const IDENTITIES = { kind: "identities", keys: ["a"] } as const;
+
+/** Node 1 follows shard 0, whose log decides at once while it has a majority. Only node 2 has shard 1. */
+async function openNode(ofOther: (request: ShardRequest) => ShardResponse, hasMajority = () => true) {
+  const placement: Placement = {
+    shardCount: 2,
+    shardOf: () => 1,
+    shardsOf: () => [0, 1],
+    replicasOf: (shard) => (shard === 0 ? [1, 2] : [2]),
+  };
+  const onProblem = vi.fn();
+  const readBarrier = async () => {
+    if (!hasMajority()) throw new Error("no majority");
+  };
+  const node = await ClusterNode.open({
+    self: 1,
+    placement,
+    runtime: systemRuntime,
+    wallClock: Date.now,
+    onProblem,
+    transport: { ask: async (_node, _shard, request) => ofOther(request) },
+    openConsensus: async (_, log) => ({
+      readBarrier,
+      propose: (command) => readBarrier().then(() => log.apply(0, command)),
+      status: () => ({ isLeader: false, leader: 2, applied: 0 }),
+    }),
+  });
+  onTestFinished(() => node.close());
+  return { node, onProblem, versionOfShard: () => node.replicaOf(0)!.log.machine.featureVersion };
+}
+
+const reporting = (version: number) => ({ kind: "featureVersion", version }) as const;
+
+test("a replica serves nothing before the switch, which it proposes although another node is down", async () => {
+  let hasMajority = false;
+  const down = () => {
+    throw new ClusterError("KHONSU_UNAVAILABLE", "It is down");
+  };
+  const { node, versionOfShard } = await openNode(down, () => hasMajority);
+  const time = { kind: "at-least", timestamp: node.replicaOf(0)!.log.machine.clock } as const;
+  const read = { kind: "read", time, isFresh: false, request: { keys: ["a"], ranges: [] } } as const;
+  expect(await node.serve(0, read)).toEqual({ kind: "unavailable", message: "no majority" });
+  hasMajority = true;
+  await expect.poll(versionOfShard).toBe(SERVING_VERSION);
+  expect(await node.serve(0, read)).toMatchObject({ kind: "read" });
+});
+
+test("a node of 0.4.0 prevents the switch, and is reported once", async () => {
+  let version = SERVING_VERSION - 1;
+  const { node, onProblem, versionOfShard } = await openNode(() => reporting(version));
+  const message = expect.stringContaining("Node 2 runs a release before 0.5.0");
+  expect(await node.serve(0, IDENTITIES)).toEqual({ kind: "unavailable", message });
+  expect(versionOfShard()).toBe(MERGE_VERSION);
+  version = SERVING_VERSION;
+  expect(await node.serve(0, IDENTITIES)).toMatchObject({ kind: "identities" });
+  expect(onProblem.mock.calls).toMatchObject([[0, { code: "KHONSU_PROTOCOL_VERSION" }]]);
+});
+
+test("a shard that has only replicas of 0.5.0 is told to switch", async () => {
+  const { node } = await openNode((request) =>
+    reporting(request.kind === "featureVersion" && request.isOfNode ? SERVING_VERSION : atLeastOf(request)),
+  );
+  const response = await node.router.ask(1, { kind: "featureVersion", isOfNode: false });
+  expect(response).toEqual(reporting(SERVING_VERSION));
+});
+
+function atLeastOf(request: ShardRequest): number {
+  return (request.kind === "featureVersion" ? request.atLeast : undefined) ?? MERGE_VERSION;
+}
+
+test("a client sends no write to a shard that stays below the switch", async () => {
+  const { node } = await openNode(() => reporting(SERVING_VERSION));
+  const shards = { placement: node.router.placement, ask: async () => reporting(SERVING_VERSION - 1) };
+  const coordinator = { commit: vi.fn(), recover: vi.fn() };
+  const session = new ClusterSession({ shards, coordinator, clock: node.clock, runtime: systemRuntime });
+  const writing = session.transact((tx) => tx.write("a", tableFromArrays({ n: [1] })));
+  await expect(writing).rejects.toMatchObject({ code: "KHONSU_PROTOCOL_VERSION" });
+  expect(coordinator.commit).not.toHaveBeenCalled();
+});
