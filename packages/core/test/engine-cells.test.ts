@@ -10,7 +10,7 @@ import { Random } from "../../testkit/src/values/random.ts";
 import { describeRows } from "../../testkit/src/values/read-models.ts";
 import { randomType, TYPE_CASES } from "../../testkit/src/values/types.ts";
 import { batchOfColumns } from "../src/arrow/batch-of-columns.ts";
-import type { Cell } from "../src/engine/cells/cell.ts";
+import type { Cell } from "../src/cells/cell.ts";
 import { CHUNK_ROWS } from "../src/engine/rows/chunk.ts";
 import { ByteReader, ByteWriter, RowStore } from "../src/internal.ts";
 

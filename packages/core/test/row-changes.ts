@@ -1,7 +1,7 @@
 /** Changes of single rows, for tests of `Rows` and of the shard. */
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../src/arrow/key-value.ts";
-import { cellsOfRow } from "../src/engine/cells/cell-types.ts";
+import { cellsOfRow } from "../src/cells/cell-types.ts";
 import { PendingRow } from "../src/engine/row-buffer.ts";
 import { encodeBatches } from "../src/ipc/ipc.ts";
 import { RowList } from "../src/values/row-list.ts";

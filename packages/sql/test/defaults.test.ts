@@ -2,7 +2,7 @@
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { cellsOfRow } from "../../core/src/engine/cells/cell-types.ts";
+import { cellsOfRow } from "../../core/src/cells/cell-types.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { ask, db } = await fixture();

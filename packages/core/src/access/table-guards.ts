@@ -2,7 +2,7 @@
  * What a commit verifies for the rules, at every isolation level (TB-23). It is apart from `TableStore`
  * because only a write with rules or partitions may add a guard. The methods take keys as they are stored.
  */
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST } from "../table/index-range.ts";
 import type { MaybePromise } from "../transaction/promise.ts";

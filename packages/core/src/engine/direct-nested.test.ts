@@ -9,7 +9,7 @@ import { randomType } from "../../../testkit/src/values/types.ts";
 import { list, optional, rowType, struct, vector } from "../index.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { bindingOf } from "./cell-binding.ts";
-import { cellTypeOf } from "./cells/cell-types.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { RowStore } from "./rows/row-store.ts";
 
 test("nested values of any type have the cells and the values of their codec", () => {

@@ -1,7 +1,7 @@
 /** Converts lists and structs between their values and their cells, without building an Arrow column. */
 import { DataType, type Field, Precision } from "apache-arrow";
-import type { Cell } from "./cells/cell.ts";
-import { cellTypeOf, isNumeric } from "./cells/cell-types.ts";
+import type { Cell } from "../cells/cell.ts";
+import { cellTypeOf, isNumeric } from "../cells/cell-types.ts";
 
 /** Both functions return undefined for a value that needs the codec. Cells are not null. */
 export interface Direct {

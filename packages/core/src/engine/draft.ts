@@ -34,7 +34,7 @@ import {
   isHeavyBatch,
   rowsOfBatch,
 } from "./batch-rows.ts";
-import { isNumeric } from "./cells/cell-types.ts";
+import { isNumeric } from "../cells/cell-types.ts";
 import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";

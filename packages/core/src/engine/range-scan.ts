@@ -6,7 +6,7 @@
 import type { RowKey } from "../row-codec/row-key.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import { comparePrefixes } from "../table/sort-value.ts";
-import type { CellRow } from "./cells/cell.ts";
+import type { CellRow } from "../cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import type { RowBuffer } from "./row-buffer.ts";

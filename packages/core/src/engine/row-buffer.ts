@@ -20,7 +20,7 @@ import { isSameRowKey, keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { SomeRowType } from "../row-codec/row-type.ts";
 import { conformColumn } from "../table/conform.ts";
 import { measureSize } from "./capacity.ts";
-import { type Cells, withMissingCells } from "./cells/cell.ts";
+import { type Cells, withMissingCells } from "../cells/cell.ts";
 import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-record.ts";
 import { HashIndex, type KeyedRows } from "./indexes/hash-index.ts";
 import type { RowIndex } from "./indexes/row-index.ts";

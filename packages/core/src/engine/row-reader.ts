@@ -7,7 +7,7 @@
  * then overlap.
  */
 import { compileWithRow } from "../row-codec/row-makers.ts";
-import { type Cell, textOfBytes } from "./cells/cell.ts";
+import { type Cell, textOfBytes } from "../cells/cell.ts";
 import type { Column } from "./rows/column.ts";
 import { prefetched } from "./rows/prefetch.ts";
 

@@ -5,7 +5,7 @@
 import type { Schema } from "apache-arrow";
 import { sharedSchemaOf } from "../arrow/schema.ts";
 import type { TableDefinition } from "../table/definition.ts";
-import type { Cells } from "./cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 
 export interface TableLayout {

@@ -2,7 +2,7 @@
 import type { KeyValue } from "../arrow/key-value.ts";
 import { IntervalTree } from "../isolation/interval-tree.ts";
 import { type IndexRange, orderedName } from "../table/index-range.ts";
-import type { Cells } from "./cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import type { UndoRecord } from "./undo/undo-record.ts";
 

@@ -2,7 +2,7 @@
 import type { Data } from "apache-arrow";
 import { copyColumns } from "../arrow/gather.ts";
 import { columnSize } from "../arrow/logical-size.ts";
-import type { Cell, Cells } from "./cells/cell.ts";
+import type { Cell, Cells } from "../cells/cell.ts";
 import type { RowChange, WideColumns } from "./change-record.ts";
 import { CHUNK_BITS, CHUNK_ROWS, type Chunk, OFFSET_MASK } from "./rows/chunk.ts";
 import type { Column } from "./rows/column.ts";

@@ -12,7 +12,7 @@ import { openDeclared, type TableStore } from "../access/table-store.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
 import { checkKey } from "../key.ts";
 import { checkPartitionColumns } from "../row-codec/partitioning.ts";

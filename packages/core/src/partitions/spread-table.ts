@@ -8,7 +8,7 @@ import type { TableAccess } from "../access/table-access.ts";
 import type { TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
-import type { CellRow } from "../engine/cells/cell.ts";
+import type { CellRow } from "../cells/cell.ts";
 import type { PendingRow } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import { cellsOf, entryOf } from "../engine/table-reader.ts";

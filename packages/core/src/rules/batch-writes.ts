@@ -10,7 +10,7 @@ import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { type Cells, withMissingCells } from "../engine/cells/cell.ts";
+import { type Cells, withMissingCells } from "../cells/cell.ts";
 import { type BatchChanges, writeRows } from "../partitions/write-rows.ts";
 import { conformBatch } from "../table/conform.ts";
 import { assertKeyedBy } from "../table/definition.ts";

@@ -1,5 +1,5 @@
 /** Counts the rows that cascades delete or detach from their parents, for a tool that has to ask first. */
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 
 /** The rows of one table that cascades have reached. @internal */
 export interface CascadeCount {

@@ -7,8 +7,8 @@
 import { each, type Flow, wait } from "../access/flow.ts";
 import { HEAP_BYTES } from "../access/heap-use.ts";
 import { isSameKey } from "../arrow/key-value.ts";
-import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { Cell, CellRow, Cells } from "../cells/cell.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import type { Reference } from "../row-codec/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";

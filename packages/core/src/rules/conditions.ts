@@ -3,8 +3,8 @@
 import type { Field, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { typeText } from "../arrow/type-text.ts";
-import type { Cells } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { Cells } from "../cells/cell.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { comparableOf, type Measure, measureOf } from "../engine/cells/constants.ts";
 import type { Check, Comparison, RuleValue } from "../row-codec/rules.ts";
 import { compareValues, type SortValue } from "../table/sort-value.ts";

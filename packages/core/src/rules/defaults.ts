@@ -2,8 +2,8 @@
 import { type Data, type RecordBatch, Schema } from "apache-arrow";
 import type { Flow } from "../access/flow.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
-import type { Cell, Cells } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { Cell, Cells } from "../cells/cell.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { drawFree } from "./free-values.ts";
 import type { RuleStore } from "./rule-store.ts";
 import type { Filler, RuledTable } from "./ruled-table.ts";

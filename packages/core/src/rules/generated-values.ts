@@ -5,7 +5,7 @@
 import { DataType, type Field } from "apache-arrow";
 import { integerKey } from "../arrow/key-value.ts";
 import { holdsText, uuidOfDigits } from "../arrow/text-types.ts";
-import { byteString, type Cell } from "../engine/cells/cell.ts";
+import { byteString, type Cell } from "../cells/cell.ts";
 import { cellOfConstant, measureOf, valueType } from "../engine/cells/constants.ts";
 import type { ColumnDefault } from "../row-codec/rules.ts";
 

@@ -1,8 +1,8 @@
 /** Finds the largest value of a column that a sequence has to pass (TB-28). */
 import type { RecordBatch } from "apache-arrow";
 import { type Flow, wait } from "../access/flow.ts";
-import type { CellRow, Cells } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
+import type { CellRow, Cells } from "../cells/cell.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import { type Bound, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
 import { layoutOf } from "../table/partition-layout.ts";

@@ -7,7 +7,7 @@ import type { RecordBatch } from "apache-arrow";
 import { each, type Flow } from "../access/flow.ts";
 import { LOOKUPS_MAX } from "../access/table-access.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
-import { type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
+import { type CellRow, type Cells, withMissingCells } from "../cells/cell.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import type { KhonsuError } from "../errors.ts";
 import type { Reference } from "../row-codec/rules.ts";

@@ -4,7 +4,7 @@ import { type Flow, run, wait } from "../access/flow.ts";
 import { changeOf, checkUnique, tryInsert } from "../access/row-writes.ts";
 import type { TableAccess } from "../access/table-access.ts";
 import { columnMismatch } from "../arrow/schema.ts";
-import { type Cell, type CellRow, type Cells, withMissingCells } from "../engine/cells/cell.ts";
+import { type Cell, type CellRow, type Cells, withMissingCells } from "../cells/cell.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, someCells } from "../engine/table-reader.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";

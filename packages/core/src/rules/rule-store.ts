@@ -3,7 +3,7 @@ import type { RecordBatch } from "apache-arrow";
 import { type Flow, wait } from "../access/flow.ts";
 import { ALL_ROWS, type TableGuards } from "../access/table-guards.ts";
 import type { TableStore } from "../access/table-store.ts";
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import { PartitionedStore } from "../partitions/partitioned-store.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";

@@ -3,9 +3,9 @@
 import { DataType, type Field, type RecordBatch, type Schema } from "apache-arrow";
 import { sameSchema } from "../arrow/same-schema.ts";
 import { typeText } from "../arrow/type-text.ts";
-import type { Cell, CellRow, Cells } from "../engine/cells/cell.ts";
-import { cellTypeOf } from "../engine/cells/cell-types.ts";
-import type { CellType } from "../engine/cells/flat-cells.ts";
+import type { Cell, CellRow, Cells } from "../cells/cell.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
+import type { CellType } from "../cells/flat-cells.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
 import { sqlDefaultOf, sqlDefaultPositions } from "../engine/sql-defaults.ts";
 import type { Table } from "../engine/table.ts";

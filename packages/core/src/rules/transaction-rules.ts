@@ -11,7 +11,7 @@ import type { TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
 import type { CellBinding } from "../engine/cell-binding.ts";
-import type { CellRow, Cells } from "../engine/cells/cell.ts";
+import type { CellRow, Cells } from "../cells/cell.ts";
 import type { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import type { BatchChanges } from "../partitions/write-rows.ts";

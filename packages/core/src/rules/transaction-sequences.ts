@@ -8,7 +8,7 @@ import type { RecordBatch } from "apache-arrow";
 import { each, type Flow, run, wait } from "../access/flow.ts";
 import type { TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 import { partitionNameOf } from "../partition-key.ts";
 import { SEQUENCES } from "../system-tables.ts";
 import { layoutOf } from "../table/partition-layout.ts";

@@ -1,6 +1,6 @@
 /** Tells the writes that add data from those that a full embedded store still accepts. */
 import type { RecordBatch } from "apache-arrow";
-import { cellsOfRow } from "../engine/cells/cell-types.ts";
+import { cellsOfRow } from "../cells/cell-types.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
 import { batchOfValue, NEWEST } from "../engine/value.ts";
 import { hasNewJob, isJobTable, isSystemTable } from "../system-tables.ts";

@@ -4,7 +4,7 @@
  */
 import type { KeyValue } from "../arrow/key-value.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
-import { type CellRow, isSameCell } from "../engine/cells/cell.ts";
+import { type CellRow, isSameCell } from "../cells/cell.ts";
 import type { Baselines, PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import { isTableBy, Table } from "../engine/table.ts";
 import { cellsOf } from "../engine/table-reader.ts";

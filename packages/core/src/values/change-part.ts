@@ -1,6 +1,6 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cells } from "../engine/cells/cell.ts";
+import type { Cells } from "../cells/cell.ts";
 
 /** Rows that are put, or the keys of rows that are deleted. @internal */
 export interface ChangePart {

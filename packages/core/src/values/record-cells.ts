@@ -5,9 +5,9 @@
 import { Data, DataType, type Field, type Schema } from "apache-arrow";
 import { newArray } from "../arrow/build-data.ts";
 import { childFields, layoutOf } from "../arrow/layout.ts";
-import type { Cell } from "../engine/cells/cell.ts";
-import { cellTypeOf, isNumeric } from "../engine/cells/cell-types.ts";
-import { type CellType, readNaN, writeNaN } from "../engine/cells/flat-cells.ts";
+import type { Cell } from "../cells/cell.ts";
+import { cellTypeOf, isNumeric } from "../cells/cell-types.ts";
+import { type CellType, readNaN, writeNaN } from "../cells/flat-cells.ts";
 
 /** Whether a decoded value other than null is a cell that a column without children stores unchanged. */
 export function isStoredAsIs(type: CellType, cell: Cell): boolean {

@@ -17,7 +17,7 @@ import { assertRowsFit } from "../arrow/schema.ts";
 import { firstDuplicate, keysIn } from "../engine/batch-keys.ts";
 import { deletionsOf, filledBuffer, isBulk, isBulkBatch, rowsOfBatch } from "../engine/batch-rows.ts";
 import { growthOf, measureSize } from "../engine/capacity.ts";
-import { type CellRow, sizeOfCell } from "../engine/cells/cell.ts";
+import { type CellRow, sizeOfCell } from "../cells/cell.ts";
 import type { ChangeRecord } from "../engine/change-record.ts";
 import { Draft, replaceRows } from "../engine/draft.ts";
 import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";

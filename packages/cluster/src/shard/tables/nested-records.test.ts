@@ -6,7 +6,7 @@ import { decodeBatches, encodeBatches, toBatch } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Field, Int8, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { cellTypeOf } from "../../../../core/src/engine/cells/cell-types.ts";
+import { cellTypeOf } from "../../../../core/src/cells/cell-types.ts";
 import { encodeList } from "../../../../core/test/row-changes.ts";
 import { buildSliced } from "../../../../testkit/src/values/build-data.ts";
 import { randomModels } from "../../../../testkit/src/values/models.ts";

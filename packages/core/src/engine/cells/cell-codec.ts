@@ -3,7 +3,7 @@
  * nested values. docs/internals/spec/change-record.md has the format.
  */
 import { writeVarint } from "../../varint.ts";
-import { byteString, type Cell, copyByteString } from "./cell.ts";
+import { byteString, type Cell, copyByteString } from "../../cells/cell.ts";
 
 const Tag = {
   null: 0,

@@ -4,8 +4,8 @@
  */
 import { DataType, DateUnit, type Field, IntervalUnit } from "apache-arrow";
 import { integerKey } from "../../arrow/key-value.ts";
-import { byteString, type Cell } from "./cell.ts";
-import { cellTypeOf } from "./cell-types.ts";
+import { byteString, type Cell } from "../../cells/cell.ts";
+import { cellTypeOf } from "../../cells/cell-types.ts";
 import { cellOfConstant, measureOf, valueType } from "./constants.ts";
 
 const DAY_NANOS = 86_400n * 10n ** 9n;

@@ -2,7 +2,7 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import type { RowRange } from "../../arrow/ranges.ts";
 import { standalone } from "../../arrow/standalone.ts";
-import { sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
+import { sizeOfCell, WIDE_BYTES_MIN } from "../../cells/cell.ts";
 import type { Chunk } from "./chunk.ts";
 import { PatchedColumn } from "./patched-column.ts";
 import { SegmentedColumn } from "./segmented-column.ts";

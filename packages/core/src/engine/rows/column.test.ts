@@ -1,7 +1,7 @@
 import { Binary, Bool, type DataType, Float64, Int16, Int64, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import type { Cell } from "../cells/cell.ts";
-import { cellTypeOf } from "../cells/cell-types.ts";
+import type { Cell } from "../../cells/cell.ts";
+import { cellTypeOf } from "../../cells/cell-types.ts";
 import { emptyColumn } from "./columns.ts";
 
 const SLOTS = 40;

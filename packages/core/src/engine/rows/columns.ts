@@ -2,8 +2,8 @@
 import { type Data, DataType, type Dictionary, Vector } from "apache-arrow";
 import { isNullAt } from "../../arrow/bitmap.ts";
 import { asBytes, type BufferArray, build, newArray } from "../../arrow/build-data.ts";
-import { byteString, type Cell, isAscii } from "../cells/cell.ts";
-import { type CellType, dictionaryOf, isNumeric } from "../cells/cell-types.ts";
+import { byteString, type Cell, isAscii } from "../../cells/cell.ts";
+import { type CellType, dictionaryOf, isNumeric } from "../../cells/cell-types.ts";
 import { Column, fixedColumn, PATCHES_MAX } from "./column.ts";
 import { emptyHeapColumn, HeapColumn, hasOffsets, NO_BYTES } from "./heap-column.ts";
 

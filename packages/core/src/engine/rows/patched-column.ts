@@ -8,7 +8,7 @@ import type { Data } from "apache-arrow";
 import { gatherColumn } from "../../arrow/gather.ts";
 import { columnSize } from "../../arrow/logical-size.ts";
 import { allRowsOf, flattenRanges, pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
-import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../cells/cell.ts";
+import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../../cells/cell.ts";
 import { type Column, PATCHES_MAX } from "./column.ts";
 import { ReadOnlyColumn } from "./columns.ts";
 import { SegmentedColumn, type SlotRange } from "./segmented-column.ts";

@@ -1,5 +1,5 @@
 /** Estimates the size of a table's rows without a pass over them. */
-import { sizeOfCell } from "../cells/cell.ts";
+import { sizeOfCell } from "../../cells/cell.ts";
 import { CHUNK_ROWS } from "./chunk.ts";
 import type { RowStore } from "./row-store.ts";
 

@@ -4,8 +4,8 @@
  */
 import type { Data } from "apache-arrow";
 import { columnSize } from "../../arrow/logical-size.ts";
-import type { Cell } from "../cells/cell.ts";
-import type { CellType } from "../cells/cell-types.ts";
+import type { Cell } from "../../cells/cell.ts";
+import type { CellType } from "../../cells/cell-types.ts";
 import { type Column, PATCHES_MAX } from "./column.ts";
 import { columnOver, ReadOnlyColumn } from "./columns.ts";
 

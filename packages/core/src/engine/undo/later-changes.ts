@@ -5,7 +5,7 @@
  * runs of 1, 8, 64 and more segments are summarized once, and a view consults a logarithmic number of
  * summaries, like a search in a skip list. A summary refers only forward, so it is freed with the views.
  */
-import { type Cells, withMissingCells } from "../cells/cell.ts";
+import { type Cells, withMissingCells } from "../../cells/cell.ts";
 import { CHUNK_BITS } from "../rows/chunk.ts";
 import type { RowStore } from "../rows/row-store.ts";
 import type { HistorySegment, SegmentSummary, TableCommit } from "./table-history.ts";

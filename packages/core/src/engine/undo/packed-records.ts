@@ -2,7 +2,7 @@
  * Moves the cells of large undo records out of the heap. A shard keeps its records for a minute and never
  * refuses a deletion, so they could otherwise exceed the heap's limit, and do so again at each replay.
  */
-import { type Cells, estimatedHeapBytes } from "../cells/cell.ts";
+import { type Cells, estimatedHeapBytes } from "../../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { decodeCells, encodeCells } from "../change-record.ts";
 import { UndoRecord } from "./undo-record.ts";

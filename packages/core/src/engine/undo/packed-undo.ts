@@ -4,7 +4,7 @@
  * docs/internals/spec/change-record.md.
  */
 import type { KeyValue } from "../../arrow/key-value.ts";
-import type { Cells } from "../cells/cell.ts";
+import type { Cells } from "../../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { decodeCells, encodeCells } from "../change-record.ts";
 import type { RowStore } from "../rows/row-store.ts";

@@ -3,7 +3,7 @@
  * again (RW-22). It is filled only once such passes have cost as much, which is rare.
  */
 import type { KeyValue } from "../../arrow/key-value.ts";
-import type { Cells } from "../cells/cell.ts";
+import type { Cells } from "../../cells/cell.ts";
 import { EntryList } from "../indexes/entry-list.ts";
 import type { IndexLayout } from "../indexes/index-layout.ts";
 import type { UndoRecord } from "./undo-record.ts";

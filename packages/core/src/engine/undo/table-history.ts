@@ -21,7 +21,7 @@ import {
   type Cells,
   cheapCopy,
   sizeOfCell,
-} from "../cells/cell.ts";
+} from "../../cells/cell.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { type ChangeRecord, newCells } from "../change-record.ts";
 import { CHUNK_ROWS } from "../rows/chunk.ts";

@@ -12,7 +12,7 @@
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../../isolation/row-tracker.ts";
 import { keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
-import { type Cell, type Cells, estimatedHeapBytes } from "../cells/cell.ts";
+import { type Cell, type Cells, estimatedHeapBytes } from "../../cells/cell.ts";
 import { EntryList } from "../indexes/entry-list.ts";
 import type { IndexLayout } from "../indexes/index-layout.ts";
 import type { RowStore } from "../rows/row-store.ts";

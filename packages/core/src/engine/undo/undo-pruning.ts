@@ -6,7 +6,7 @@
  * no bound, so the older ones go to a summary.
  */
 import type { OpenSnapshots } from "../../isolation/row-tracker.ts";
-import { withMissingCells } from "../cells/cell.ts";
+import { withMissingCells } from "../../cells/cell.ts";
 import type { IndexLayout } from "../indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { UndoRecord } from "./undo-record.ts";

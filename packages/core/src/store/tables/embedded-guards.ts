@@ -1,6 +1,6 @@
 import { ALL_ROWS, type IndexedTable, type TableGuards } from "../../access/table-guards.ts";
 import { haveSameText, openDeclared } from "../../access/table-store.ts";
-import type { Cells } from "../../engine/cells/cell.ts";
+import type { Cells } from "../../cells/cell.ts";
 import { selectRows } from "../../engine/range-scan.ts";
 import { Table } from "../../engine/table.ts";
 import { rowKeyOf } from "../../engine/table-reader.ts";

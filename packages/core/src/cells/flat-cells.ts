@@ -1,12 +1,12 @@
 /** Reads cells from Arrow columns without children, and builds such columns from cells. */
 import { Data, DataType, Precision, Type } from "apache-arrow";
 import { uint16ToFloat64 } from "apache-arrow/util/math";
-import { isBitSet, isNullAt } from "../../arrow/bitmap.ts";
-import { bitsOf, columnWith, fixedColumn, offsetsOf } from "../../arrow/build-column.ts";
-import { asBytes, newArray } from "../../arrow/build-data.ts";
-import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
-import { INLINE_BYTES, VIEW_BYTES } from "../../arrow/layout.ts";
-import { bytesAt, integerOfWords } from "../../arrow/read-column.ts";
+import { isBitSet, isNullAt } from "../arrow/bitmap.ts";
+import { bitsOf, columnWith, fixedColumn, offsetsOf } from "../arrow/build-column.ts";
+import { asBytes, newArray } from "../arrow/build-data.ts";
+import { integerKey, type KeyValue } from "../arrow/key-value.ts";
+import { INLINE_BYTES, VIEW_BYTES } from "../arrow/layout.ts";
+import { bytesAt, integerOfWords } from "../arrow/read-column.ts";
 import { byteString, bytesOfCell, type Cell, copyByteString } from "./cell.ts";
 
 /** How a chunk keeps the cells of a column that it has written. */

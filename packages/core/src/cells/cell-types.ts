@@ -9,19 +9,19 @@ import {
   type Schema,
   type Union,
 } from "apache-arrow";
-import { isNullAt } from "../../arrow/bitmap.ts";
+import { isNullAt } from "../arrow/bitmap.ts";
 import {
   columnWith,
   dictionaryColumn,
   offsetsOf,
   structColumn,
   unionColumn,
-} from "../../arrow/build-column.ts";
-import { asBytes, build, newArray } from "../../arrow/build-data.ts";
-import { childTypes, layoutOf } from "../../arrow/layout.ts";
-import { memoize } from "../../arrow/memoize.ts";
-import { nullColumn } from "../../arrow/null-column.ts";
-import { entryAt, memberAt } from "../../arrow/read-column.ts";
+} from "../arrow/build-column.ts";
+import { asBytes, build, newArray } from "../arrow/build-data.ts";
+import { childTypes, layoutOf } from "../arrow/layout.ts";
+import { memoize } from "../arrow/memoize.ts";
+import { nullColumn } from "../arrow/null-column.ts";
+import { entryAt, memberAt } from "../arrow/read-column.ts";
 import type { Cell } from "./cell.ts";
 import { booleanCells, bytesCells, type CellType, fixedCells, viewCells } from "./flat-cells.ts";
 

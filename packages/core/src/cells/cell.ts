@@ -12,8 +12,8 @@
  * | union                                    | the position of the member, and its cell                  |
  */
 
-import { bytesKey } from "../../arrow/key-value.ts";
-import { shortText } from "../../arrow/short-text.ts";
+import { bytesKey } from "../arrow/key-value.ts";
+import { shortText } from "../arrow/short-text.ts";
 import { nativeText } from "./native-text.ts";
 
 export type Cell = null | number | bigint | string | Uint8Array | readonly Cell[];
