@@ -15,9 +15,10 @@ export { isDeclaredAs, openDeclared, type TableStore } from "./access/table-stor
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
 export { doRowsFit } from "./arrow/schema.ts";
-export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { bytesOfCell, cellOfText, isSameCell, textOfCell } from "./cells/cell.ts";
 export { cellsOfRow, cellTypeOf } from "./cells/cell-types.ts";
+export { cellValuesOf } from "./cells/cell-values.ts";
+export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { decimalOfCell } from "./engine/cells/decimal-text.ts";
 export { sqlDefaultColumn, sqlDefaultOf, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";

@@ -9,6 +9,7 @@ test("the source files that one row update passes through", () => {
   const files = Object.keys(counts).sort();
   expect(Object.groupBy(files, (file) => (counts[file] === 1 ? "oneFunction" : "several"))).toEqual({
     several: [
+      "cells/flat-values.ts",
       "engine/cell-binding.ts",
       "engine/cell-converter.ts",
       "engine/indexes/row-index.ts",

@@ -1,7 +1,7 @@
 /** The insert and the update of one row in an open table, with or without rules. */
 
-import type { CellBinding } from "../engine/cell-binding.ts";
 import { type Cells, withMissingCells } from "../cells/cell.ts";
+import type { CellBinding } from "../engine/cell-binding.ts";
 import { PendingRow, type RowResolution } from "../engine/row-buffer.ts";
 import { cellsOf, type Found, rowKeyOf } from "../engine/table-reader.ts";
 import { isSameRowKey, type RowKey } from "../row-codec/row-key.ts";

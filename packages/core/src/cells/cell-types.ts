@@ -10,13 +10,7 @@ import {
   type Union,
 } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
-import {
-  columnWith,
-  dictionaryColumn,
-  offsetsOf,
-  structColumn,
-  unionColumn,
-} from "../arrow/build-column.ts";
+import { columnWith, dictionaryColumn, offsetsOf, structColumn, unionColumn } from "../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../arrow/build-data.ts";
 import { childTypes, layoutOf } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
@@ -142,6 +136,7 @@ function listCells(type: DataType, item: CellType): CellType {
       return cell instanceof Uint8Array ? cell.slice() : cell;
     },
     borrow,
+    itemsOf,
     build: (cells) => {
       const areBytes = hasNumbers && cells.every((cell) => cell === null || cell instanceof Uint8Array);
       const items = areBytes ? numbersOf(cells as Uint8Array[]) : item.build(cells.flatMap(itemsOf));

@@ -19,6 +19,8 @@ export interface CellType {
   read(column: Data, row: number): Cell;
   /** Like `read`, for a cell that is used at once. It may share the bytes of the column. */
   readonly borrow?: CellType["read"] | undefined;
+  /** For a list: the cells of the items of a cell, which may be given as their bytes. */
+  readonly itemsOf?: ((cell: Cell) => readonly Cell[]) | undefined;
   /** Dictionaries get 32-bit indices and may repeat values. `gatherColumns` gives them their final form. */
   build(cells: readonly Cell[]): Data;
   /** Whether a decoded value other than null is a cell of this type. */

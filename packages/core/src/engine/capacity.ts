@@ -1,7 +1,7 @@
 /** AV-14: the rows of a table always fit into one batch, whose offsets have 32 bits. */
 import { layoutOf } from "../arrow/layout.ts";
-import { addSizeBounds, fitsOffsets, sizeBoundsOf } from "../table/capacity.ts";
 import { sizeOfCell } from "../cells/cell.ts";
+import { addSizeBounds, fitsOffsets, sizeBoundsOf } from "../table/capacity.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import type { RowStore } from "./rows/row-store.ts";
 

@@ -7,10 +7,10 @@
 import type { Data, RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { fieldText } from "../arrow/type-text.ts";
+import type { Cell, Cells } from "../cells/cell.ts";
 import { appended, NONE } from "../isolation/growing-list.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
-import type { Cell, Cells } from "../cells/cell.ts";
 import type { ByteReader, ByteWriter } from "./cells/cell-codec.ts";
 import type { RowStore } from "./rows/row-store.ts";
 

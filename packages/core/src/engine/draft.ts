@@ -15,6 +15,7 @@ import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { plainSize } from "../arrow/logical-size.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { doRowsFit } from "../arrow/schema.ts";
+import { isNumeric } from "../cells/cell-types.ts";
 import { isKhonsuError } from "../errors.ts";
 import { NONE } from "../isolation/growing-list.ts";
 import { isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
@@ -34,7 +35,6 @@ import {
   isHeavyBatch,
   rowsOfBatch,
 } from "./batch-rows.ts";
-import { isNumeric } from "../cells/cell-types.ts";
 import { type RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";

@@ -4,11 +4,11 @@
  */
 
 import type { KeyValue } from "../arrow/key-value.ts";
+import type { CellRow } from "../cells/cell.ts";
 import { LargeMap } from "../isolation/large-map.ts";
 import { keyValueOf } from "../row-codec/row-key.ts";
 import { type IndexRange, isInRange } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import type { CellRow } from "../cells/cell.ts";
 import { EntryList } from "./indexes/entry-list.ts";
 import type { BufferIndex, PendingRow } from "./row-buffer.ts";
 import type { Table } from "./table.ts";

@@ -3,10 +3,10 @@
  * its snapshot. The undo log gives the old versions of the others, and its buffer its own changes (TB-9).
  */
 
+import type { CellRow } from "../cells/cell.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../table/index-range.ts";
 import { comparePrefixes } from "../table/sort-value.ts";
-import type { CellRow } from "../cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import { OwnEntries } from "./own-entries.ts";
 import type { RowBuffer } from "./row-buffer.ts";

@@ -6,8 +6,9 @@
  * The cells of a row are far apart, so it requests all of them before it converts any. Their cache misses
  * then overlap.
  */
-import { compileWithRow } from "../row-codec/row-makers.ts";
+
 import { type Cell, textOfBytes } from "../cells/cell.ts";
+import { compileWithRow } from "../row-codec/row-makers.ts";
 import type { Column } from "./rows/column.ts";
 import { prefetched } from "./rows/prefetch.ts";
 

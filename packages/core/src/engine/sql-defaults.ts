@@ -5,9 +5,9 @@
  */
 import type { Data, Field, Schema } from "apache-arrow";
 import { memoize } from "../arrow/memoize.ts";
-import { SQL_DEFAULT } from "../table/table-change.ts";
 import type { Cell, CellRow, Cells } from "../cells/cell.ts";
 import { cellTypeOf } from "../cells/cell-types.ts";
+import { SQL_DEFAULT } from "../table/table-change.ts";
 import { cellOfSqlText } from "./cells/sql-text.ts";
 
 /** Undefined if the column has none. */

@@ -4,8 +4,8 @@
  */
 import type { Schema } from "apache-arrow";
 import { sharedSchemaOf } from "../arrow/schema.ts";
-import type { TableDefinition } from "../table/definition.ts";
 import type { Cells } from "../cells/cell.ts";
+import type { TableDefinition } from "../table/definition.ts";
 import { IndexLayout } from "./indexes/index-layout.ts";
 
 export interface TableLayout {

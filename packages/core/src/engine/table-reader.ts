@@ -2,9 +2,9 @@
 
 import type { RecordBatch } from "apache-arrow";
 import type { KeyValue } from "../arrow/key-value.ts";
+import { type Cell, type CellRow, withMissingCells } from "../cells/cell.ts";
 import { keyValueOf, type RowKey } from "../row-codec/row-key.ts";
 import type { SortValue } from "../table/sort-value.ts";
-import { type Cell, type CellRow, withMissingCells } from "../cells/cell.ts";
 import type { HiddenRuns } from "./hidden-runs.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import type { PendingRow, RowBuffer } from "./row-buffer.ts";

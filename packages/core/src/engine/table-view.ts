@@ -3,11 +3,11 @@
  * any later time (RW-16): it corrects newer rows by the old cells of the commits in between.
  */
 import type { Data, RecordBatch, Schema } from "apache-arrow";
+import { type CellRow, withMissingCells } from "../cells/cell.ts";
 import { codecsOf } from "../row-codec/plain-columns.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import { keysReader, positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
-import { type CellRow, withMissingCells } from "../cells/cell.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
 import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";

@@ -1,8 +1,8 @@
 /** The transactions that wait for a change to rows of one table, after `retry` or as a live query (IS-10). */
 import type { KeyValue } from "../arrow/key-value.ts";
+import type { Cells } from "../cells/cell.ts";
 import { IntervalTree } from "../isolation/interval-tree.ts";
 import { type IndexRange, orderedName } from "../table/index-range.ts";
-import type { Cells } from "../cells/cell.ts";
 import type { RowIndex } from "./indexes/row-index.ts";
 import type { UndoRecord } from "./undo/undo-record.ts";
 

@@ -7,9 +7,9 @@ import { gatherColumn } from "../arrow/gather.ts";
 import { someType } from "../arrow/layout.ts";
 import { columnSize } from "../arrow/logical-size.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
-import { sizeBoundOf } from "../table/capacity.ts";
 import { type Cells, WIDE_BYTES_MIN } from "../cells/cell.ts";
 import type { CellType } from "../cells/cell-types.ts";
+import { sizeBoundOf } from "../table/capacity.ts";
 import type { ChangeRecord, RowChange, WideColumns } from "./change-record.ts";
 
 /** Less is not worth the objects of an Arrow column. */

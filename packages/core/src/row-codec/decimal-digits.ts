@@ -5,9 +5,9 @@
 import { DataType, type Field, type Schema } from "apache-arrow";
 import { someType } from "../arrow/layout.ts";
 import { integerOfWords } from "../arrow/read-column.ts";
+import { unfitValue } from "../cells/cell-values.ts";
 import { isMap } from "../value-kinds.ts";
 import type { StoredRow } from "./stored-rows.ts";
-import { unfitValue } from "./value-codec.ts";
 
 /** The columns that have a decimal at any depth. */
 export function decimalColumns({ fields }: Schema): readonly Field[] {

@@ -7,10 +7,10 @@ import { type Data, DataType, type Schema } from "apache-arrow";
 import { memoize } from "../arrow/memoize.ts";
 import { schemaText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
+import { type ColumnCodec, owned } from "./column-codec.ts";
 import { codecsOf } from "./plain-columns.ts";
 import { COMPILED_FROM_ROWS, compiledMakers, loopingMakers, type RowMakers } from "./row-makers.ts";
 import type { StoredRow } from "./stored-rows.ts";
-import { type ColumnCodec, owned } from "./value-codec.ts";
 
 export class RowFormat {
   readonly schema: Schema;

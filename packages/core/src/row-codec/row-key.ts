@@ -123,7 +123,7 @@ export function hashOfTextPart(ofBytes: number): number {
 export const INTEGER_LENGTH_MAX = 17;
 const WORD = 2 ** 32;
 const [MINUS, ZERO, COLON] = [45, 48, 58];
-/** See `engine/cells/cell.ts`. */
+/** See `cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
 
 /**

@@ -4,6 +4,7 @@ import { DataType, type Field, type RecordBatch, Schema } from "apache-arrow";
 import { isKeyType, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { typeText } from "../arrow/type-text.ts";
+import { unfitValue } from "../cells/cell-values.ts";
 import { KhonsuError } from "../errors.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import {
@@ -29,7 +30,6 @@ import type { RowFormat } from "./row-format.ts";
 import { rulesOfOptions } from "./rule-options.ts";
 import { columnsOfCondition, type RuleOptions, type TableRules } from "./rules.ts";
 import { type StoredRow, storedRowsOf } from "./stored-rows.ts";
-import { unfitValue } from "./value-codec.ts";
 
 /** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns

@@ -6,7 +6,7 @@
 /** The bytes of a longer key are not kept. */
 const BYTES_MAX = 64;
 const FNV_PRIME = 0x01000193;
-/** See `engine/cells/cell.ts`. */
+/** See `cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
 
 export class TextKey {

@@ -6,8 +6,8 @@
 
 import { each, type Flow, wait } from "../access/flow.ts";
 import { typeText } from "../arrow/type-text.ts";
-import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import type { Cells } from "../cells/cell.ts";
+import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
 import { KhonsuError } from "../errors.ts";
 import { orderedName } from "../table/index-range.ts";
 import type { SortValue } from "../table/sort-value.ts";

@@ -2,11 +2,10 @@
  * The values of indexed columns as primitives that compare in DuckDB's ascending order (TB-10): text by its
  * UTF-8 bytes, -0 equal to 0, NaN above all numbers, and null last.
  */
-import { type Data, DataType, type Schema } from "apache-arrow";
+import { type Data, DataType } from "apache-arrow";
 import { isNullAt } from "../arrow/bitmap.ts";
 import { integerKey, type KeyValue, keyReader } from "../arrow/key-value.ts";
 import { decimalAt, entryAt } from "../arrow/read-column.ts";
-import { codecsOf, plainKeyReader } from "../row-codec/plain-columns.ts";
 
 /** Like `KeyValue`, except that a decimal is its unscaled integer. @internal */
 export type SortValue = KeyValue | null;
@@ -34,15 +33,6 @@ export function sortValueAt(column: Data, row: number): SortValue {
   if (DataType.isNull(type) || isNullAt(column, row)) return null;
   if (DataType.isDictionary(type)) return entryAt(column, row, sortValueAt);
   return DataType.isDecimal(type) ? integerKey(decimalAt(column, row)) : keyReader(column)(row);
-}
-
-/** Returns the sort value of a plain value of a column. */
-export function plainSortReader(schema: Schema, position: number): (value: unknown) => SortValue {
-  const { type } = schema.fields[position]!;
-  const isKey = !DataType.isDecimal(DataType.isDictionary(type) ? type.dictionary : type);
-  if (isKey) return plainKeyReader(schema, position);
-  const codec = codecsOf(schema)[position]!;
-  return (value) => (value === null ? null : sortValueAt(codec.write([value]), 0));
 }
 
 const bits = new DataView(new ArrayBuffer(8));

@@ -1,9 +1,8 @@
 /** Converts the cells of a result to the values that `sqlRows` returns. */
-import { DataType, type Field, TimeUnit } from "@khonsu/core/apache-arrow";
+import { DataType, Field, Struct, TimeUnit } from "@khonsu/core/apache-arrow";
 import type { Cell } from "@khonsu/core/internal";
-import { bytesOfCell, decimalOfCell, decimalOfUnits, textOfCell } from "@khonsu/core/tables";
+import { bytesOfCell, cellValuesOf, decimalOfCell, decimalOfUnits } from "@khonsu/core/tables";
 import { sortReader } from "./cells.ts";
-import { isBytes, isText } from "./scalar.ts";
 import { logicalTypeOf } from "./sql-type.ts";
 
 type Reader = (cell: Cell) => unknown;
@@ -14,23 +13,15 @@ const [INFINITE_DAYS, INFINITE_TIMESTAMP] = [2 ** 31 - 1, 2n ** 63n - 1n];
 
 /** Makes objects with a property for each field. */
 export function objectReader(fields: readonly Field[]): (cells: readonly Cell[]) => Record<string, unknown> {
-  const [names, readers] = [fields.map(({ name }) => name), fields.map(readerOf)];
-  // A copy has all its properties from the start, even one with the name `__proto__`.
-  const nulls = Object.fromEntries(names.map((name) => [name, null as unknown]));
-  return (cells) => {
-    const row = { ...nulls };
-    for (let i = 0; i < names.length; i++) if (cells[i] !== null) row[names[i]!] = readers[i]!(cells[i]!);
-    return row;
-  };
+  const row = new Field("row", new Struct([...fields]));
+  return cellValuesOf(row, { readerOf }).present.toValue as (
+    cells: readonly Cell[],
+  ) => Record<string, unknown>;
 }
 
-/** It is not called for null. */
-function readerOf(field: Field): Reader {
+/** The types whose values in SQL differ from those of a row type. It is not called for null. */
+function readerOf(field: Field): Reader | undefined {
   const { type } = field;
-  if (isText(type)) return (cell) => textOfCell(cell as string);
-  if (isBytes(type)) return (cell) => bytesOfCell(cell as string);
-  if (DataType.isBool(type)) return (cell) => cell === 1;
-  if (DataType.isFloat(type)) return (cell) => (typeof cell === "bigint" ? Number.NaN : cell);
   if (DataType.isDecimal(type)) return decimalReader(field, type.scale);
   if (DataType.isDate(type))
     return (cell) =>
@@ -38,20 +29,7 @@ function readerOf(field: Field): Reader {
         ? (cell as number) * Infinity
         : new Date((cell as number) * DAY_MS);
   if (DataType.isTimestamp(type)) return timestampReader(type.unit);
-  if (DataType.isInterval(type)) return readInterval;
-  if (DataType.isStruct(type)) return objectReader(type.children) as Reader;
-  if (DataType.isMap(type)) {
-    const [key, value] = type.children[0]!.type.children.map(orNull) as [Reader, Reader];
-    return (cell) => new Map((cell as Cell[][]).map((entry) => [key(entry[0]!), value(entry[1]!)]));
-  }
-  if (DataType.isList(type) || DataType.isFixedSizeList(type)) return listReader(type.children[0]!);
-  const isWide = (DataType.isInt(type) || DataType.isTime(type)) && type.bitWidth === 64;
-  return isWide ? (cell) => BigInt(cell as number) : (cell) => cell;
-}
-
-function orNull(field: Field): Reader {
-  const read = readerOf(field);
-  return (cell) => (cell === null ? null : read(cell));
+  return DataType.isInterval(type) ? readInterval : undefined;
 }
 
 function decimalReader(field: Field, scale: number): Reader {
@@ -75,12 +53,4 @@ function readInterval(cell: Cell): unknown {
   const view = new DataView(bytesOfCell(cell as string).buffer);
   const microseconds = view.getBigInt64(8, true) / 1000n;
   return { months: view.getInt32(0, true), days: view.getInt32(4, true), microseconds };
-}
-
-function listReader(item: Field): Reader {
-  const read = orNull(item);
-  // The cell of a list of numbers may be their bytes.
-  const itemsOf = (cell: Cell): Iterable<Cell> =>
-    cell instanceof Uint8Array ? new item.type.ArrayType(Uint8Array.from(cell).buffer) : (cell as Cell[]);
-  return (cell) => Array.from(itemsOf(cell), (each) => read(each));
 }

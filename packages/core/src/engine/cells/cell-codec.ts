@@ -2,8 +2,9 @@
  * Cells and keys as bytes: a tag, and then the value. Change records use this encoding, and so do columns of
  * nested values. docs/internals/spec/change-record.md has the format.
  */
-import { writeVarint } from "../../varint.ts";
+
 import { byteString, type Cell, copyByteString } from "../../cells/cell.ts";
+import { writeVarint } from "../../varint.ts";
 
 const Tag = {
   null: 0,

@@ -2,9 +2,9 @@
 import { DataType, DateUnit, type Field, Precision, type TimeUnit } from "apache-arrow";
 import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
 import { canonicalUuid, holdsText, holdsUuidBytes, textTypeOf } from "../../arrow/text-types.ts";
-import type { RuleValue } from "../../row-codec/rules.ts";
 import { byteString, type Cell, cellOfText } from "../../cells/cell.ts";
 import { cellTypeOf } from "../../cells/cell-types.ts";
+import type { RuleValue } from "../../row-codec/rules.ts";
 
 /** Values of one kind can be compared. `units` of the stored integer make a 1, a day or a second. */
 export type Measure =

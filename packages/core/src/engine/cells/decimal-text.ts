@@ -10,7 +10,7 @@ const WORD = 2 ** 32;
 /** An integer is safe if its upper word is within this bound. */
 const SAFE_HIGH_WORD = 2 ** 21 - 1;
 const [ZERO, MINUS, POINT] = [48, 45, 46];
-/** See `cell.ts`. */
+/** See `cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
 
 /** The 16 bytes of the unscaled integer. */

@@ -96,7 +96,7 @@ function prefixOf(value: SortValue): number {
 
 /** Above each result of `prefixAt`. */
 const TEXT_PREFIXES = 2 ** (8 * PREFIX_BYTES + 3);
-/** See `engine/cells/cell.ts`. */
+/** See `cells/cell.ts`. */
 const { charCodeAt } = String.prototype;
 
 /** Where the prefix of a text begins. */

@@ -6,9 +6,9 @@
 import type { Schema } from "apache-arrow";
 import { memoize } from "../../arrow/memoize.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
-import { COMPILED_FROM_ROWS, compileForEach } from "../../row-codec/row-makers.ts";
 import type { Cell, Cells } from "../../cells/cell.ts";
 import { type CellType, cellTypeOf, isNumeric } from "../../cells/cell-types.ts";
+import { COMPILED_FROM_ROWS, compileForEach } from "../../row-codec/row-makers.ts";
 import type { Chunk } from "./chunk.ts";
 import type { OldCells } from "./column.ts";
 

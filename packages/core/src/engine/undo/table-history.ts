@@ -10,9 +10,6 @@
 
 import type { Data, Schema } from "apache-arrow";
 import { columnSize } from "../../arrow/logical-size.ts";
-import type { TableDefinition } from "../../table/definition.ts";
-import type { KeyColumns } from "../../table/key-column.ts";
-import type { OrderedValues } from "../../table/ordered-values.ts";
 import {
   byteString,
   bytesOfCell,
@@ -22,6 +19,9 @@ import {
   cheapCopy,
   sizeOfCell,
 } from "../../cells/cell.ts";
+import type { TableDefinition } from "../../table/definition.ts";
+import type { KeyColumns } from "../../table/key-column.ts";
+import type { OrderedValues } from "../../table/ordered-values.ts";
 import { ByteReader, ByteWriter } from "../cells/cell-codec.ts";
 import { type ChangeRecord, newCells } from "../change-record.ts";
 import { CHUNK_ROWS } from "../rows/chunk.ts";

@@ -9,10 +9,10 @@
  * ask `summaryAfter`, since rows that have come and gone may have no record (RW-19).
  */
 
+import { type Cell, type Cells, estimatedHeapBytes } from "../../cells/cell.ts";
 import type { ExpiringLog, OpenSnapshots, RowTracker } from "../../isolation/row-tracker.ts";
 import { keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { IndexRange } from "../../table/index-range.ts";
-import { type Cell, type Cells, estimatedHeapBytes } from "../../cells/cell.ts";
 import { EntryList } from "../indexes/entry-list.ts";
 import type { IndexLayout } from "../indexes/index-layout.ts";
 import type { RowStore } from "../rows/row-store.ts";

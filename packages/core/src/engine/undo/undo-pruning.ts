@@ -5,8 +5,9 @@
  * range that a row has passed through, and each key that was inserted and deleted again. Those records have
  * no bound, so the older ones go to a summary.
  */
-import type { OpenSnapshots } from "../../isolation/row-tracker.ts";
+
 import { withMissingCells } from "../../cells/cell.ts";
+import type { OpenSnapshots } from "../../isolation/row-tracker.ts";
 import type { IndexLayout } from "../indexes/index-layout.ts";
 import { RecordsByKey } from "./records-by-key.ts";
 import type { UndoRecord } from "./undo-record.ts";

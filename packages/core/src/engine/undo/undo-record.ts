@@ -1,9 +1,9 @@
 /** What an undo log keeps of a commit and of each row that it has changed. */
 
 import type { KeyValue } from "../../arrow/key-value.ts";
+import type { Cells } from "../../cells/cell.ts";
 import { keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
 import type { OrderedValues } from "../../table/ordered-values.ts";
-import type { Cells } from "../../cells/cell.ts";
 
 /** A commit, and the state of the table before it. */
 export class CommitStamp {

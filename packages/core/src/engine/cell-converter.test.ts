@@ -1,4 +1,4 @@
-/** Tests that lists and structs convert to and from cells as their codecs do. */
+/** Tests that a table converts nested values to and from cells as a batch does to and from columns. */
 import { howMany } from "@khonsu/properties/how-many";
 import { Field, Float32, Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
@@ -6,10 +6,10 @@ import { buildSliced } from "../../../testkit/src/values/build-data.ts";
 import { randomModels } from "../../../testkit/src/values/models.ts";
 import { Random } from "../../../testkit/src/values/random.ts";
 import { randomType } from "../../../testkit/src/values/types.ts";
+import { cellTypeOf } from "../cells/cell-types.ts";
 import { list, optional, rowType, struct, vector } from "../index.ts";
 import { columnCodec } from "../row-codec/column-codec.ts";
 import { bindingOf } from "./cell-binding.ts";
-import { cellTypeOf } from "../cells/cell-types.ts";
 import { RowStore } from "./rows/row-store.ts";
 
 test("nested values of any type have the cells and the values of their codec", () => {
