@@ -33,14 +33,7 @@ export { checkRequest } from "./request-check.ts";
 export { InvariantViolation } from "./errors.ts";
 export type { LogRecord, Request, TransactionRecord } from "./message.ts";
 export type { AbortReason, Outcome, Status } from "./status.ts";
-export {
-  compareTransactionIds,
-  formatTransactionId,
-  type ParticipantId,
-  type Timestamp,
-  type TransactionId,
-} from "./transaction-id.ts";
-export { TransactionMap } from "./transaction-map.ts";
+export type { ParticipantId, Timestamp, TransactionId } from "./transaction-id.ts";
 export type { Merge, Vote } from "./vote.ts";
 
 // For implementers of a log (its suite is in `@khonsu/2pc/testing`).

@@ -6,22 +6,21 @@
  */
 
 export {
-  type BackupEntry,
   type BackupManifest,
   type BackupOptions,
   type BackupProgress,
   type BackupSink,
   backup,
-  backupFrames,
   type RestoreOptions,
-  readBackup,
   restore,
-  verifyBackup,
 } from "./backup/index.ts";
-export type { CallNode } from "./directory/directory.ts";
 export type { RecordStore } from "./directory/index.ts";
-export type { DirectoryRequest, DirectoryResponse } from "./directory/request.ts";
-export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from "./errors.ts";
+export {
+  ClusterError,
+  type ClusterErrorCode,
+  type ClusterErrorOptions,
+  type DirectoryRefusalCode,
+} from "./errors.ts";
 export {
   ClusterMember,
   type ClusterMemberOptions,
@@ -32,12 +31,7 @@ export type { ClusterLayout } from "./placement/cluster-layout.ts";
 export { ShardMapPlacement, type ShardMapPlacementOptions } from "./placement/index.ts";
 export type { KeyLayout, KeyMigration, RemovedShard, Span } from "./placement/key-layout.ts";
 export type { KeyMapOptions } from "./placement/key-map.ts";
-export type {
-  KeyPlacement,
-  KeyTable,
-  Placement,
-} from "./placement/placement.ts";
-export type { ClaimRequest } from "./ports/claim-request.ts";
+export type { KeyTable, Placement } from "./placement/placement.ts";
 export type { ReplicaIdentity } from "./ports/consensus.ts";
 export type {
   CommitCoordinator,
@@ -46,45 +40,29 @@ export type {
   ConsensusStatus,
   GroupAdmin,
   GroupMembership,
-  KnownOutcome,
   LogApplication,
   OpenConsensus,
-  PreparedSummary,
   ReplicaStart,
-  RescueFacts,
-  RescueRequest,
-  Serve,
   ShardAccess,
   ShardRequest,
   ShardResponse,
-  SharedWith,
   StartMode,
   Transport,
 } from "./ports/index.ts";
 export type { MemoryEstimate } from "./ports/messages.ts";
-export {
-  DEFAULT_RETENTION,
-  DEFAULT_TIMEOUTS,
-  type Retention,
-  type SessionTimeouts,
-} from "./replica/index.ts";
-export { IndexBuilds } from "./replica/index-builds.ts";
-export type { MemoryBudget } from "./replica/memory-budget.ts";
+export type { Retention, SessionTimeouts } from "./replica/index.ts";
 export type { UploadLimits } from "./replica/uploads/upload-service.ts";
 export {
   type ClusterChange,
   type ClusterCommitEvent,
   type ClusterIndex,
   ClusterSession,
-  type ClusterSessionOptions,
   ClusterTable,
   ClusterTransaction,
   type ClusterTransactionOptions,
   type ClusterTransactOptions,
   ClusterWatch,
   type ClusterWatchOptions,
-  type ConnectionState,
-  type Consistency,
   type LoadOptions,
   type SessionPosition,
   Upload,
@@ -92,10 +70,9 @@ export {
   type WatchPosition,
   type WatchStart,
 } from "./session/index.ts";
-export type { AssumedOutcome, ShardStatus } from "./shard/index.ts";
+export type { ShardStatus } from "./shard/index.ts";
 export type { Refusal } from "./shard/refusal.ts";
-export type { IncomingMigration, Ownership, ShardOwnership } from "./shard/shard-migration.ts";
-export type { ChangeMode, Commitment, ShardTransaction } from "./shard/transaction.ts";
+export type { Commitment, ShardTransaction } from "./shard/transaction.ts";
 export {
   decodeShardRequest,
   decodeShardResponse,

@@ -21,7 +21,7 @@ export type { Decompress } from "./ipc/stream-message.ts";
 export type { IsolationLevel } from "./isolation/open-transactions.ts";
 export type { KeyRange } from "./isolation/predicate.ts";
 export type { CommitTimestamp } from "./isolation/timestamp.ts";
-export { checkKey, type KeySelection, toRange } from "./key.ts";
+export type { KeySelection } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
 export { createdAt, serial, uuid, withDefault } from "./row-codec/column-defaults.ts";
@@ -57,7 +57,7 @@ export type {
   UnknownValues,
   ValuesOf,
 } from "./row-codec/index-values.ts";
-export type { Partitioning, PartitionOptions, WantedPartitioning } from "./row-codec/partitioning.ts";
+export type { PartitionOptions, WantedPartitioning } from "./row-codec/partitioning.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {

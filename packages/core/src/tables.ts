@@ -83,7 +83,6 @@ export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
 export type { SomeRowType } from "./row-codec/row-type.ts";
 export {
   columnsOfCondition,
-  hasSetNull,
   NO_RULES,
   rulesIfAny,
   withColumns,
@@ -150,7 +149,6 @@ export { storedDefinition } from "./table/stored-names.ts";
 export {
   alterOf,
   altersRules,
-  changesNullability,
   defineOf,
   planTableChange,
   SQL_DEFAULT,

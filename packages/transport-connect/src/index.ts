@@ -5,10 +5,7 @@
 export { type ClientOptions, ClusterClient } from "./clients/cluster-client.ts";
 export { type ClientTls, type ConnectOptions, connectCluster } from "./clients/connect-cluster.ts";
 export type { TransactionOutcome } from "./clients/outcome.ts";
-export {
-  type ClientTimeouts,
-  DEFAULT_CLIENT_TIMEOUTS,
-} from "./clients/remote-cluster.ts";
+export type { ClientTimeouts } from "./clients/remote-cluster.ts";
 export { TransportError, type TransportErrorCode } from "./errors.ts";
 export { decodeEnvelope, encodeEnvelope } from "./paxos/envelope-codec.ts";
 export type { NodeResponse } from "./server/connect-handler.ts";

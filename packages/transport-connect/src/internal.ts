@@ -11,7 +11,6 @@
  */
 export { toConnectError } from "./clients/server/client-error.ts";
 export {
-  type ClientLimits,
   type ClientRoutes,
   type ClientRoutesOptions,
   clientRoutes,
@@ -19,55 +18,33 @@ export {
 } from "./clients/server/client-routes.ts";
 export type { Description } from "./clients/server/client-service.ts";
 export { IdleTimer } from "./clients/server/idle-timer.ts";
-export { type Authenticator, allowAnybody, type Principal } from "./clients/server/principal.ts";
+export type { Authenticator } from "./clients/server/principal.ts";
 export { socketAuthorizationOf } from "./clients/server/session-service.ts";
-export { TokenFile, type TokenFileOptions } from "./clients/server/token-file.ts";
+export { TokenFile } from "./clients/server/token-file.ts";
 export { SendQueue } from "./flow/send-queue.ts";
 export { ACCOUNT_BYTES_MAX, type Backlog } from "./flow/unsent-replies.ts";
 export { NodeFlushScheduler } from "./grpc/flush-scheduler.ts";
 export { prefixed } from "./grpc/message-reader.ts";
 export { EnvelopeEncoder } from "./paxos/envelope-encoder.ts";
 export type { ClusterSecret } from "./peers/cluster-secret.ts";
-export {
-  fetchIntroduction,
-  type IntroducedCluster,
-  type IntroductionOptions,
-} from "./peers/fetch-introduction.ts";
-export {
-  type ClusterIntroduction,
-  DEFAULT_PEER_LIMITS,
-  type PeerIdentity,
-  type PeerLimits,
-  type PeerNetworkOptions,
-  type ProtocolRange,
-  type StartMemory,
+export { fetchIntroduction } from "./peers/fetch-introduction.ts";
+export type {
+  ClusterIntroduction,
+  PeerIdentity,
+  PeerLimits,
+  PeerNetworkOptions,
+  ProtocolRange,
 } from "./peers/options.ts";
 export { PeerNetwork } from "./peers/peer-network.ts";
 export { NO_HANDLERS } from "./peers/peer-stream.ts";
-export {
-  type LargeResponses,
-  SHARD_CHANNEL,
-  type ShardTransportOptions,
-  serveShardRequest,
-  shardTransport,
-} from "./peers/shard-transport.ts";
-export type { Dropped, LinkState, PeerEvent, PeerStatus, Traffic } from "./peers/status.ts";
+export { SHARD_CHANNEL, serveShardRequest, shardTransport } from "./peers/shard-transport.ts";
+export type { LinkState, PeerEvent, PeerStatus } from "./peers/status.ts";
 export { expiriesOf } from "./server/certificate.ts";
 export { backlogOf, type NodeResponse } from "./server/connect-handler.ts";
-export {
-  addressOf,
-  type ConnectionInfo,
-  connectionKey,
-  connectionOf,
-  type NodeRequest,
-} from "./server/connection-info.ts";
+export { addressOf, connectionOf, type NodeRequest } from "./server/connection-info.ts";
 export type { Rank } from "./server/connection-slots.ts";
 export { keepOpenWhile } from "./server/http2-sessions.ts";
-export { DEFAULT_SERVER_LIMITS, type ServerLimits } from "./server/limits.ts";
-export { type RunningServer, type ServerOptions, startServer } from "./server/start-server.ts";
-export type { MessageStream, StreamCall, StreamHandler, StreamRoutes } from "./server/stream-routes.ts";
-export { readTlsFiles, type TlsFiles, type TlsIdentity } from "./server/tls.ts";
-export {
-  HeldResponses,
-  type HeldResponsesOptions,
-} from "./wire/held-responses.ts";
+export { type RunningServer, startServer } from "./server/start-server.ts";
+export type { MessageStream, StreamRoutes } from "./server/stream-routes.ts";
+export { readTlsFiles, type TlsIdentity } from "./server/tls.ts";
+export { HeldResponses } from "./wire/held-responses.ts";

@@ -1,5 +1,6 @@
 /** Tests responses that are too large for one message: between nodes, and from a node to its clients. */
-import { encodeShardResponse, type Serve, type ShardRequest, type ShardResponse } from "@khonsu/cluster";
+import { encodeShardResponse, type ShardRequest, type ShardResponse } from "@khonsu/cluster";
+import type { Serve } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { afterEach, expect, test } from "vitest";

@@ -2,7 +2,9 @@
  * Tests the cluster's `Transport` over real sockets: requests and responses arrive, and corrupt ones are
  * rejected.
  */
-import type { Serve, ShardRequest } from "@khonsu/cluster";
+
+import type { ShardRequest } from "@khonsu/cluster";
+import type { Serve } from "@khonsu/cluster/internal";
 import { afterEach, expect, test } from "vitest";
 import { serveShardRequest, shardTransport } from "../src/internal.ts";
 import { bytes, introduce, startNode, stopAll } from "./helpers/nodes.ts";

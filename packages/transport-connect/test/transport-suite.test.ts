@@ -1,5 +1,7 @@
 /** Runs the compliance suite for `Transport` of `@khonsu/testkit` on the links between nodes. */
-import type { Serve, Transport } from "@khonsu/cluster";
+
+import type { Transport } from "@khonsu/cluster";
+import type { Serve } from "@khonsu/cluster/internal";
 import { type TransportNetwork, transportSuite } from "@khonsu/testkit/transport-suite";
 import { test } from "vitest";
 import {

@@ -12,7 +12,7 @@ import {
   SOCKET_PATH,
   serveForwarded,
 } from "@khonsu/app/internal";
-import type { ShardAccess } from "@khonsu/cluster";
+import type { ShardAccess } from "@khonsu/cluster/internal";
 import { systemRuntime } from "@khonsu/core";
 import type { StreamRoutes } from "@khonsu/transport-connect/internal";
 import { unsentBytesMax } from "../node/client-access.ts";

@@ -7,7 +7,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { backupFrames } from "@khonsu/cluster";
+import { backupFrames } from "@khonsu/cluster/internal";
 import { type Compression, FileError, readBatches, writeBatches } from "@khonsu/files";
 import { writeFile } from "@khonsu/files/internal";
 import { toJson } from "@khonsu/files/internal/values";

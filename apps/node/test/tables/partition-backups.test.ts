@@ -2,8 +2,8 @@
 import { createReadStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { backup, backupFrames, restore as restoreCluster, verifyBackup } from "@khonsu/cluster";
-import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
+import { backup, restore as restoreCluster } from "@khonsu/cluster";
+import { backupFrames, keysToBackUp, tablesToBackUp, verifyBackup } from "@khonsu/cluster/internal";
 import { Khonsu, rowType } from "@khonsu/core";
 import { internalsOf, partitionKey, partitionNameOf } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files/internal";

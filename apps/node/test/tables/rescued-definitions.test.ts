@@ -1,8 +1,8 @@
 /** BK-7: the partitions of rescued backups have different definitions, and every row comes back. */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { backupFrames, restore as restoreCluster } from "@khonsu/cluster";
-import { keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
+import { restore as restoreCluster } from "@khonsu/cluster";
+import { backupFrames, keysToBackUp, tablesToBackUp } from "@khonsu/cluster/internal";
 import { Khonsu, type TableOptions, type TransactionContext } from "@khonsu/core";
 import { internalsOf, partitionNameOf, SQL_DEFAULT } from "@khonsu/core/tables";
 import { writeFile } from "@khonsu/files/internal";

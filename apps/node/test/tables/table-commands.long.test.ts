@@ -1,7 +1,7 @@
 /** Tests put, import --table, tables, describe, backup and restore, on a directory and on a node. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type BackupEntry, readBackup } from "@khonsu/cluster";
+import { type BackupEntry, readBackup } from "@khonsu/cluster/internal";
 import { decodeBatches } from "@khonsu/core/values";
 import { writeBatches } from "@khonsu/files";
 import { batchOfRows, parseSchema } from "@khonsu/files/values";

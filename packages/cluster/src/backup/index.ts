@@ -12,7 +12,6 @@ export {
   tablesToBackUp,
 } from "./backup-frames.ts";
 export { type BackupValue, readValues, type SmallValue } from "./backup-values.ts";
-export { piecesOf } from "./pieces.ts";
 export { type BackupEntry, readBackup, verifyBackup } from "./read-backup.ts";
 export { type RestoreOptions, restore } from "./restore.ts";
 export { openStoppedNode, type StoppedNode, type StoppedNodeOptions } from "./stopped-node.ts";

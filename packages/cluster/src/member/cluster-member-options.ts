@@ -25,8 +25,6 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * an existing cluster.
    */
   readonly bootstrap?: readonly number[] | undefined;
-  /** @deprecated Use `bootstrap`. */
-  readonly founders?: readonly number[] | undefined;
   /** Other nodes that may be members. This node asks them to admit it. */
   readonly seeds: readonly number[];
   /** Used by bootstrap members, and must be the same on each. */
@@ -53,9 +51,10 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
   readonly pieceBytes?: number | undefined;
   /** Receives the error if keys cannot be moved to another shard. The node retries. */
   readonly onMigrationProblem?: ((shard: number, error: unknown) => void) | undefined;
-  /** @deprecated Use `onMigrationProblem`. */
-  readonly onShiftProblem?: ((shard: number, error: unknown) => void) | undefined;
-  /** Called every ten seconds while a key migration from a shard that this node leads makes no progress. */
+  /**
+   * Called every ten seconds while a key migration from a shard that this node leads makes no progress.
+   * @internal
+   */
   readonly onMigrationStalled?: ((migration: StalledMigration) => void) | undefined;
   /**
    * A shard with more bytes than this is split, unless the directory sets its own limit. Default: shards are
@@ -67,16 +66,10 @@ export interface ClusterMemberOptions extends Omit<ClusterNodeOptions, "self" | 
    * minutes.
    */
   readonly cooldownMs?: number | undefined;
-  /** @deprecated Use `cooldownMs`. */
-  readonly restMs?: number | undefined;
   /** The milliseconds of CPU time that the process has used. Default: no shard counts as busy. */
   readonly cpuTimeMs?: (() => number) | undefined;
-  /** @deprecated Use `cpuTimeMs`. */
-  readonly processorMs?: (() => number) | undefined;
   /** The response timeout for other nodes, in milliseconds. Default 2,000. */
   readonly callTimeoutMs?: number | undefined;
-  /** @deprecated Use `callTimeoutMs`. */
-  readonly answerMs?: number | undefined;
   /** The interval for polling other nodes for directory changes, in milliseconds. Default 200. */
   readonly pollMs?: number | undefined;
   /** The maximum number of groups that change their replicas at a time. Default 4. */

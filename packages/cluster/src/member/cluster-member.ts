@@ -100,8 +100,8 @@ export class ClusterMember {
       ...context,
       node,
       bytesMax: options.shardBytesMax,
-      cooldownMs: options.cooldownMs ?? options.restMs,
-      cpuTimeMs: options.cpuTimeMs ?? options.processorMs,
+      cooldownMs: options.cooldownMs,
+      cpuTimeMs: options.cpuTimeMs,
       changeShards: (change) => this.changeShards(change),
       onProblem: this.#onMigrationProblem,
     });
@@ -154,6 +154,7 @@ export class ClusterMember {
    * takes time; the directory's state shows its progress.
    *
    * @throws ClusterError `KHONSU_SHIFT_REFUSED`; `KHONSU_UNAVAILABLE` if the directory cannot be reached
+   * @internal
    */
   async changeShards(change: ShardChange): Promise<void> {
     const { state } = this.directory;
@@ -165,12 +166,16 @@ export class ClusterMember {
   /**
    * The size and load of the replicas on this node, and the splits or merges that are due for the shards that
    * it leads.
+   * @internal
    */
   get growth(): GrowthReport {
     return this.#growth.report();
   }
 
-  /** The key migration from a shard that this node leads, if it has made no progress for 20 seconds. */
+  /**
+   * The key migration from a shard that this node leads, if it has made no progress for 20 seconds.
+   * @internal
+   */
   get stalledMigration(): StalledMigration | undefined {
     return this.#migrationRunner?.stalled;
   }
@@ -196,11 +201,6 @@ export class ClusterMember {
    */
   async serveMember(from: number, request: Uint8Array): Promise<Uint8Array> {
     return encodeResponse(await this.#serve(from, decodeRequest(request)));
-  }
-
-  /** @deprecated Use `serveMember`. */
-  memberAsked(from: number, request: Uint8Array): Promise<Uint8Array> {
-    return this.serveMember(from, request);
   }
 
   /** The log of a group that has a replica on this node. */
@@ -235,12 +235,12 @@ export class ClusterMember {
   readonly #onMigrationProblem = (shard: number, error: unknown): void => {
     // Another node or an operator has changed the shards first. The next round uses the new state.
     if (error instanceof ClusterError && error.code === "KHONSU_SHIFT_REFUSED") return;
-    (this.#options.onMigrationProblem ?? this.#options.onShiftProblem)?.(shard, error);
+    this.#options.onMigrationProblem?.(shard, error);
   };
 
   readonly #call: CallNode = (node, request) => {
     if (node === this.#self.node) return this.#serve(node, request);
-    const { runtime, askNode, answerMs = 2000, callTimeoutMs = answerMs } = this.#options;
+    const { runtime, askNode, callTimeoutMs = 2000 } = this.#options;
     const late = () => {
       throw new Error(`node ${node} did not answer in time`);
     };
@@ -258,7 +258,7 @@ export class ClusterMember {
   }
 
   #register(): Promise<DirectoryState> {
-    const { founders, bootstrap = founders, seeds, layout = {} } = this.#options;
+    const { bootstrap, seeds, layout = {} } = this.#options;
     const drawId = () => drawText(this.#options);
     return registerNode({ ...this.#context, self: this.#self, founders: bootstrap, seeds, layout, drawId });
   }

@@ -46,8 +46,6 @@ export interface ClusterNodeOptions {
   /** Milliseconds since 1970 by this node's clock. */
   readonly wallClock: () => number;
   readonly timeouts?: Partial<SessionTimeouts>;
-  /** @deprecated Use `timeouts`. */
-  readonly patience?: Partial<SessionTimeouts>;
   readonly retention?: Partial<Retention>;
   /** The default of `timeoutMs` is `retention.snapshotMs`. */
   readonly uploads?: Partial<UploadLimits>;
@@ -64,8 +62,6 @@ export interface ClusterNodeOptions {
    * lower one.
    */
   readonly featureVersion?: number;
-  /** @deprecated Use `featureVersion`. */
-  readonly rules?: number;
   /** Receives the error if a replica does not serve because another node is too old. The node retries. */
   readonly onProblem?: ((shard: number, error: unknown) => void) | undefined;
   /** The length of a tick, in milliseconds. Recovery checks for work every ten ticks. Default 10. */
@@ -105,8 +101,6 @@ export class ClusterNode {
   readonly advisoryLocks = new AdvisoryLockTable();
   /** @internal */
   readonly fullNodes: FullNodes;
-  /** @deprecated Use `advisoryLocks`. */
-  readonly turnBoard: AdvisoryLockTable = this.advisoryLocks;
   readonly #options: ClusterNodeOptions;
   readonly #featureVersion: number;
   readonly #retention: Retention;
@@ -120,7 +114,7 @@ export class ClusterNode {
   private constructor(options: ClusterNodeOptions) {
     const { placement, transport, runtime, self, wallClock, tickMs } = options;
     this.#options = options;
-    this.#featureVersion = options.featureVersion ?? options.rules ?? LATEST_VERSION;
+    this.#featureVersion = options.featureVersion ?? LATEST_VERSION;
     this.#memory = options.hasMemoryFor && new MemoryBudget(options.hasMemoryFor);
     this.fullNodes = new FullNodes(self, runtime, options.measureShortage);
     this.#retention = { ...DEFAULT_RETENTION, ...options.retention };
@@ -242,7 +236,7 @@ export class ClusterNode {
    * be opened.
    */
   async openReplica(shard: number, how: ReplicaStart): Promise<void> {
-    const { openConsensus, runtime, patience, timeouts = patience } = this.#options;
+    const { openConsensus, runtime, timeouts } = this.#options;
     if (this.#hosted.has(shard)) throw new Error(`Invariant: shard ${shard} has one replica on a node`);
     const log = new ShardLog(
       shard,

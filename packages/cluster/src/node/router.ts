@@ -213,16 +213,6 @@ export class Router implements ShardAccess {
     return undefined;
   }
 
-  /** @deprecated Use `callParticipant`. */
-  askParticipant(shard: number, request: CommitRequest): Promise<ShardStatus> {
-    return this.callParticipant(shard, request);
-  }
-
-  /** @deprecated Use `callHome`. */
-  askHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
-    return this.callHome(id, request);
-  }
-
   callHome(id: TransactionId, request: CommitRequest): Promise<ShardStatus> {
     return this.callParticipant(id.home, request);
   }

@@ -3,7 +3,9 @@
  * the definition in a `build` entry, and each replica indexes a copy of the table in the background. The
  * commit then only corrects the entries of the rows that have changed. No build is part of the state.
  */
-import { compareTransactionIds, type TransactionId } from "@khonsu/2pc";
+
+import type { TransactionId } from "@khonsu/2pc";
+import { compareTransactionIds } from "@khonsu/2pc/internal";
 import { isKhonsuError, type KhonsuError, type Runtime } from "@khonsu/core";
 import { applyTableChange, combiningForTable, decodeTableChange, type Steps } from "@khonsu/core/tables";
 import type { Rows } from "@khonsu/core/values";

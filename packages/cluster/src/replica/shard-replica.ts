@@ -4,7 +4,8 @@
  * (docs/internals/spec/transactions.md, "Reading at T", "Deciding and recovering").
  */
 
-import { formatTransactionId, type TransactionId, TransactionMap } from "@khonsu/2pc";
+import type { TransactionId } from "@khonsu/2pc";
+import { formatTransactionId, TransactionMap } from "@khonsu/2pc/internal";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { BEFORE_ANY, type CommitTimestamp, TIMESTAMP_MAX } from "@khonsu/core/isolation";
@@ -632,21 +633,6 @@ export class ShardReplica {
   /** Raises the shard's GC and id expiry thresholds. They never decrease. */
   async raiseThresholds(gcThreshold: CommitTimestamp, idThreshold: CommitTimestamp): Promise<void> {
     await this.#propose({ kind: "floors", gcFloor: gcThreshold, idFloor: idThreshold });
-  }
-
-  /** @deprecated Use `advanceTo`. */
-  comeTo(timestamp: CommitTimestamp): Promise<void> {
-    return this.advanceTo(timestamp);
-  }
-
-  /** @deprecated Use `raiseThresholds`. */
-  raiseFloors(gcFloor: CommitTimestamp, idFloor: CommitTimestamp): Promise<void> {
-    return this.raiseThresholds(gcFloor, idFloor);
-  }
-
-  /** @deprecated Use `advisoryLocks`. */
-  get turns(): AdvisoryLocks {
-    return this.advisoryLocks;
   }
 
   async #changes({

@@ -17,6 +17,7 @@ import { ClusterWatch, type ClusterWatchOptions } from "./watch/cluster-watch.ts
 export class ClusterSession {
   readonly #host: SessionHost;
 
+  /** @internal */
   constructor(options: ClusterSessionOptions) {
     this.#host = new SessionHost(options, (body) => this.transact(body, { isolation: "repeatable-read" }));
   }

@@ -1,14 +1,12 @@
 import type { TransactionId } from "@khonsu/2pc";
 import {
   type Consistency,
-  checkKey,
   type IsolationLevel,
   KhonsuError,
   type MaybePromise,
   type WantedPartitioning,
 } from "@khonsu/core";
-
-import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
+import { altersWrite, andThen, checkKey, failOnConflict } from "@khonsu/core/internal";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
 import {
   doRowsFit,

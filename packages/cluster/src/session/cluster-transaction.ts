@@ -7,7 +7,6 @@ import type { TableValues, Unchecked } from "@khonsu/core";
 import {
   type AlterOptions,
   type BatchInput,
-  checkKey,
   type DefineOptions,
   KhonsuError,
   type MaybePromise,
@@ -22,7 +21,7 @@ import {
   type WriteOptions,
 } from "@khonsu/core";
 import type { RecordBatch, Table } from "@khonsu/core/apache-arrow";
-import { silence } from "@khonsu/core/internal";
+import { checkKey, silence } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   alterOf,

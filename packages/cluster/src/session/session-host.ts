@@ -57,8 +57,6 @@ export interface ClusterSessionOptions {
   readonly runtime: Runtime;
   /** Shared by the sessions of a client or of a node. Default: a table for this session alone. @internal */
   readonly advisoryLocks?: AdvisoryLockTable;
-  /** @deprecated Use `advisoryLocks`. @internal */
-  readonly turnBoard?: AdvisoryLockTable;
   /** Lets live queries report an outage before their requests time out. */
   readonly connection?: ConnectionState;
   /** Set inside a node, which a transaction must not run out of memory (TX-54). @internal */
@@ -107,7 +105,7 @@ export class SessionHost implements ClusterHost {
 
   /** @param transact runs a transaction of this session */
   constructor(options: ClusterSessionOptions, transact: Transact) {
-    const { shards, coordinator, clock, runtime, turnBoard, advisoryLocks = turnBoard, connection } = options;
+    const { shards, coordinator, clock, runtime, advisoryLocks, connection } = options;
     this.connection = connection;
     this.shards = shards;
     this.coordinator = coordinator;

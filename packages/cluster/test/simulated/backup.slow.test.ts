@@ -2,10 +2,11 @@
  * Tests backups of a cluster under virtual time: a backup is consistent while others write, and damaged
  * backups are detected.
  */
-import { type BackupSink, backup, readBackup, restore, verifyBackup } from "@khonsu/cluster";
+import { type BackupSink, backup, restore } from "@khonsu/cluster";
 import { type RecordBatch, Table, tableFromArrays, vectorFromArray } from "apache-arrow";
 import { describe, expect, test } from "vitest";
 import { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import { readBackup, verifyBackup } from "../../src/backup/index.ts";
 
 const batch = (value: number): RecordBatch =>
   tableFromArrays({ id: Int32Array.of(1), value: Int32Array.of(value) }).batches[0]!;

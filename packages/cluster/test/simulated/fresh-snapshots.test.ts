@@ -1,5 +1,5 @@
 /** TX-71: a strict reader of one shard runs once beside writers, and still misses no earlier commit. */
-import { ClusterSession, type ClusterTransaction, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { type CommitTimestamp, rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { describe, expect, test, vi } from "vitest";
@@ -14,6 +14,7 @@ import {
   scanKeys,
 } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster, TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 import { preparedKeysAt } from "../../src/shard/read.ts";
 import { commitOnlyAtHome } from "./commit-at-home.ts";
 

@@ -1,10 +1,5 @@
 /** The shards that transactions on partitioned tables need (PT-3, PT-6), and reads that are overtaken. */
-import {
-  ClusterSession,
-  type ClusterTransaction,
-  type CommitCoordinator,
-  type ShardAccess,
-} from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction, type CommitCoordinator } from "@khonsu/cluster";
 import { rowType, type ScanOptions } from "@khonsu/core";
 import { internalsOf, keyIndexOf, PARTITION_PREFIX, PartitionLayout } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
@@ -14,6 +9,7 @@ import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cl
 import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
 import { LEVELS } from "../../../testkit/src/transaction-suite/tables/families.ts";
 import { layoutFaults } from "../../../testkit/src/transaction-suite/tables/shops.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 
 const SHARDS = 4;
 const BY_SHOP = { partitionBy: ["shop"], partitions: SHARDS } as const;

@@ -2,12 +2,13 @@
  * Tests scans over the shards of a cluster: they return each key once and in order, and do not fetch many
  * more keys than they return.
  */
-import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession } from "@khonsu/cluster";
 import type { ServedResponse } from "@khonsu/cluster/internal";
 import { codeOf } from "@khonsu/core/errors";
 import { expect, test, vi } from "vitest";
 import { batch, inCluster, scanKeys } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 
 const SHARDS = 4;
 const KEYS = Array.from({ length: 400 }, (_, index) => `key/${String(index).padStart(4, "0")}`);

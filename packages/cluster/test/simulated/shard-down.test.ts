@@ -1,8 +1,9 @@
 /** TX-65: transactions that keep losing get their turn while a shard that they do not use is down. */
-import { ClusterSession, type ClusterTransaction, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction } from "@khonsu/cluster";
 import { expect, test } from "vitest";
 import { batch, EVEN, inCluster, numberIn, ODD } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { LOCK_SHARD } from "../../src/ports/advisory-lock-request.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 
 const CALLERS = 8;
 

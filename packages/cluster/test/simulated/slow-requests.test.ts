@@ -1,10 +1,5 @@
 /** TX-60, TX-71, TX-73: what a client's program does must not depend on how long its requests take. */
-import {
-  ClusterSession,
-  type ClusterTransaction,
-  type ShardAccess,
-  type ShardRequest,
-} from "@khonsu/cluster";
+import { ClusterSession, type ClusterTransaction, type ShardRequest } from "@khonsu/cluster";
 import { LiveKeyMap } from "@khonsu/cluster/internal";
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
@@ -18,6 +13,7 @@ import {
   ODD,
 } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 import { commitOnlyAtHome } from "./commit-at-home.ts";
 
 const Item = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });

@@ -1,6 +1,6 @@
 // Tests transactions that are larger than a message, rule by rule (docs/internals/spec/uploads.md).
 
-import { ClusterSession, type ShardAccess } from "@khonsu/cluster";
+import { ClusterSession } from "@khonsu/cluster";
 import { KeyMap, type ShardStateMachine, shardsOf } from "@khonsu/cluster/internal";
 import { optional, rowType } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
@@ -16,7 +16,9 @@ import {
 } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import type { TestCluster, TestClusterOptions } from "../../../testkit/src/simulator/cluster/test-cluster.ts";
 import { withinLimit } from "../../../testkit/src/simulator/cluster/values/message-limit.ts";
-import { COLUMN_KINDS, TableGenerator } from "../../../testkit/src/values/index.ts";
+import { TableGenerator } from "../../../testkit/src/values/index.ts";
+import { COLUMN_KINDS } from "../../../testkit/src/values/table-generator.ts";
+import type { ShardAccess } from "../../src/ports/index.ts";
 
 const MESSAGE_BYTES = 2 ** 15;
 /** A key that the first split of a single shard moves. */

@@ -3,7 +3,6 @@
  * buffers. Start at `TableGenerator`.
  */
 export {
-  COLUMN_KINDS,
   type ColumnKind,
   type GeneratedRow,
   TableGenerator,

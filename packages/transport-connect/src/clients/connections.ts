@@ -5,7 +5,8 @@
  * client discovers the addresses of all members from the nodes, so one correct address is enough.
  */
 
-import { ClusterError, type ConnectionState } from "@khonsu/cluster";
+import { ClusterError } from "@khonsu/cluster";
+import type { ConnectionState } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError } from "../errors.ts";

@@ -4,7 +4,8 @@
  */
 import { type OutcomeClass, outcomeClass, type TransactionId } from "@khonsu/2pc";
 import { parseTransactionId } from "@khonsu/2pc/internal";
-import { ClusterError, type CommitCoordinator, type KeyPlacement } from "@khonsu/cluster";
+import { ClusterError, type CommitCoordinator } from "@khonsu/cluster";
+import type { KeyPlacement } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 
 export interface TransactionOutcome {

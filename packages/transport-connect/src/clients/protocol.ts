@@ -2,7 +2,7 @@
  * The constants of the client protocol, such as its versions and sizes, and the check that client and node
  * map keys to the same shards.
  */
-import type { KeyPlacement } from "@khonsu/cluster";
+import type { KeyPlacement } from "@khonsu/cluster/internal";
 
 /** The protocol versions that this code supports. */
 export const PROTOCOL_VERSION_MIN = 2;

@@ -14,8 +14,6 @@ import {
   type CommitResult,
   decodeShardResponse,
   encodeShardRequest,
-  type KeyPlacement,
-  type ShardAccess,
   type ShardRequest,
 } from "@khonsu/cluster";
 import {
@@ -24,10 +22,12 @@ import {
   changesDefinition,
   decodeCommitResult,
   isSentOnce,
+  type KeyPlacement,
   pause,
   pooledCoordinatorRequest,
   pooledShardRequest,
   type ServedResponse,
+  type ShardAccess,
   type ShardTransaction,
   SLOW_BYTES_PER_MS,
   uploadApplyMs,

@@ -7,10 +7,9 @@ import {
   decodeShardResponse,
   encodeShardRequest,
   encodeShardResponse,
-  type Serve,
   type Transport,
 } from "@khonsu/cluster";
-import { WATCH_TIMEOUT_MS } from "@khonsu/cluster/internal";
+import { type Serve, WATCH_TIMEOUT_MS } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
 import { type HeldResponses, wholeResponse } from "../wire/held-responses.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";

@@ -2,7 +2,7 @@
  * AP-28: keeps the promise jobs of the node apart from those of a body that waits for a shard. A request is
  * sent, and its response delivered, only when the other side has no job left.
  */
-import type { ShardAccess } from "@khonsu/cluster";
+import type { ShardAccess } from "@khonsu/cluster/internal";
 import type { CodeTracker } from "./code-tracker.ts";
 
 const RESOLVED = Promise.resolve();

@@ -1,8 +1,8 @@
 /** Writes all keys of one snapshot to a file, and restores a store from such a file. */
 
 import { pauseJobs } from "@khonsu/app/internal";
-import { backupFrames } from "@khonsu/cluster";
 import {
+  backupFrames,
   completePartitions,
   incompleteTables,
   jobTablesLast,

@@ -2,8 +2,8 @@
  * Counts the results of transactions. The meter wraps the coordinator and the shards of a node, which all
  * sessions use, local ones and those of remote clients.
  */
-import type { CommitCoordinator, CommitResult, ShardAccess } from "@khonsu/cluster";
-import type { ServedResponse } from "@khonsu/cluster/internal";
+import type { CommitCoordinator, CommitResult } from "@khonsu/cluster";
+import type { ServedResponse, ShardAccess } from "@khonsu/cluster/internal";
 import type { TransactionCounters } from "../node-status.ts";
 import { RecentEvents } from "./recent-events.ts";
 

@@ -1,8 +1,8 @@
 /** The committed definitions and index ranges that a transaction on a cluster reads. */
 
-import type { IsolationLevel, MaybePromise, Partitioning } from "@khonsu/core";
+import type { IsolationLevel, MaybePromise } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
-import type { CellRow } from "@khonsu/core/internal";
+import type { CellRow, Partitioning } from "@khonsu/core/internal";
 import { andThen, byteString, isRefusal } from "@khonsu/core/internal";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {

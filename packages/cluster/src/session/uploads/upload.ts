@@ -1,7 +1,8 @@
 /** The rows of one key, sent ahead of the transaction that commits them with `ClusterTransaction.load`. */
 
-import { type BatchInput, checkKey, KhonsuError, type TransactionContext } from "@khonsu/core";
+import { type BatchInput, KhonsuError, type TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { checkKey } from "@khonsu/core/internal";
 import { refuseUnknownOptions } from "@khonsu/core/platform";
 import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";

@@ -87,6 +87,7 @@ export class ClusterWatch implements AsyncGenerator<ClusterCommitEvent, void, un
 
   /**
    * @throws KhonsuError `KHONSU_INVALID_RANGE`; ClusterError `KHONSU_INVALID_OPTION`.
+   * @internal
    */
   constructor(access: ShardAccess, options: ClusterWatchOptions) {
     this.#access = access;

@@ -2,8 +2,8 @@
 // results in a history. If a client waits too long or its node crashes, the outcome of the operation is
 // unknown.
 
-import { type ClusterNode, ClusterSession, type SessionPosition, type ShardAccess } from "@khonsu/cluster";
-import { LiveKeyMap } from "@khonsu/cluster/internal";
+import { type ClusterNode, ClusterSession, type SessionPosition } from "@khonsu/cluster";
+import { LiveKeyMap, type ShardAccess } from "@khonsu/cluster/internal";
 import type { CommitTimestamp } from "@khonsu/core";
 import type { Operation } from "../../history/index.ts";
 import { ensure } from "../failure.ts";

@@ -12,14 +12,13 @@ import {
   decodeShardResponse,
   encodeShardRequest,
   encodeShardResponse,
-  IndexBuilds,
   type LogApplication,
   type MemoryEstimate,
   type Placement,
   type ReplicaStart,
   type Retention,
 } from "@khonsu/cluster";
-import { DIRECTORY_GROUP, type Directory, type ShardLog } from "@khonsu/cluster/internal";
+import { DIRECTORY_GROUP, type Directory, IndexBuilds, type ShardLog } from "@khonsu/cluster/internal";
 import { type Envelope, nodeOf, ReplicatedLog, replicaId } from "@khonsu/paxos";
 import { bootstrapConfiguration } from "@khonsu/paxos/internal";
 import type { DiskBatch } from "../disk.ts";

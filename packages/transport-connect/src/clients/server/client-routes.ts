@@ -3,8 +3,8 @@
  * server side of the client protocol.
  */
 import type { ConnectRouter } from "@connectrpc/connect";
-import type { CommitCoordinator, ShardAccess } from "@khonsu/cluster";
-import type { HybridClock } from "@khonsu/cluster/internal";
+import type { CommitCoordinator } from "@khonsu/cluster";
+import type { HybridClock, ShardAccess } from "@khonsu/cluster/internal";
 import { type Runtime, systemRuntime } from "@khonsu/core";
 import { Budget } from "../../flow/budget.ts";
 import { Health } from "../../gen/grpc/health/v1/health_pb.ts";

@@ -6,7 +6,7 @@
 import { Readable } from "node:stream";
 import { create } from "@bufbuild/protobuf";
 import type { ConnectRouter, HandlerContext, ServiceImpl } from "@connectrpc/connect";
-import type { KeyPlacement } from "@khonsu/cluster";
+import type { KeyPlacement } from "@khonsu/cluster/internal";
 import { encodeKeyLayout, type HybridClock } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../../errors.ts";

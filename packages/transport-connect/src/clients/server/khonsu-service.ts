@@ -10,9 +10,8 @@ import {
   type ClusterTransaction,
   type ClusterTransactOptions,
   type CommitCoordinator,
-  type ShardAccess,
 } from "@khonsu/cluster";
-import type { HybridClock } from "@khonsu/cluster/internal";
+import type { HybridClock, ShardAccess } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import { decodeForeign } from "@khonsu/core/values";
 import { Budget } from "../../flow/budget.ts";

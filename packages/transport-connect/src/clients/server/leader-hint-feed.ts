@@ -3,7 +3,7 @@
  * leader directly. One check of all shards serves all sessions. A session gets the leaders when it opens and
  * after each change. They are hints, and a wrong one does no harm.
  */
-import type { KeyPlacement } from "@khonsu/cluster";
+import type { KeyPlacement } from "@khonsu/cluster/internal";
 import { untilBeat } from "@khonsu/cluster/internal";
 import type { Runtime } from "@khonsu/core";
 import type { LeaderHints } from "../session-codec.ts";

@@ -1,5 +1,6 @@
 /** Tests the limit on the requests of all clients together (CL-5). */
-import type { CommitResult, ShardAccess } from "@khonsu/cluster";
+import type { CommitResult } from "@khonsu/cluster";
+import type { ShardAccess } from "@khonsu/cluster/internal";
 import {
   encodeCoordinatorRequest,
   KeyMap,

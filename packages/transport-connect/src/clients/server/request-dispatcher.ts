@@ -2,18 +2,13 @@
  * CL-5: serves client requests, with per-client and total limits. Long polls (requests that wait for a
  * change) have separate limits, because they take long and cost little.
  */
-import {
-  ClusterError,
-  type CommitCoordinator,
-  decodeShardRequest,
-  type ShardAccess,
-  type ShardRequest,
-} from "@khonsu/cluster";
+import { ClusterError, type CommitCoordinator, decodeShardRequest, type ShardRequest } from "@khonsu/cluster";
 import {
   type CoordinatorRequest,
   decodeCoordinatorRequest,
   encodeCommitResult,
   pooledShardResponse,
+  type ShardAccess,
 } from "@khonsu/cluster/internal";
 import { unpooled } from "@khonsu/core/internal";
 import { Budget } from "../../flow/budget.ts";

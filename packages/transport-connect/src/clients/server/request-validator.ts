@@ -5,10 +5,11 @@
  * they know the clocks.
  */
 
-import { ClusterError, type KeyPlacement, type ShardRequest } from "@khonsu/cluster";
+import { ClusterError, type ShardRequest } from "@khonsu/cluster";
 import {
   ADVISORY_LOCK_KEYS_MAX,
   type CoordinatorRequest,
+  type KeyPlacement,
   SHARDS_MAX,
   type ShardTransaction,
 } from "@khonsu/cluster/internal";
