@@ -462,22 +462,16 @@ importers:
 
   examples/other-transport:
     dependencies:
-      '@khonsu/cluster':
+      '@khonsu/node':
         specifier: workspace:^
-        version: link:../../packages/cluster
-      '@khonsu/core':
-        specifier: workspace:^
-        version: link:../../packages/core
-      '@khonsu/paxos':
-        specifier: workspace:^
-        version: link:../../packages/paxos
-      '@khonsu/transport-connect':
-        specifier: workspace:^
-        version: link:../../packages/transport-connect
+        version: link:../../apps/node
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
     devDependencies:
+      '@khonsu/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
       '@khonsu/testkit':
         specifier: workspace:^
         version: link:../../packages/testkit
@@ -487,9 +481,9 @@ importers:
       '@khonsu/cluster':
         specifier: workspace:^
         version: link:../../packages/cluster
-      '@khonsu/core':
+      '@khonsu/node':
         specifier: workspace:^
-        version: link:../../packages/core
+        version: link:../../apps/node
       apache-arrow:
         specifier: ^21.2.0
         version: 21.2.0
@@ -1069,9 +1063,6 @@ importers:
       '@khonsu/properties':
         specifier: workspace:*
         version: link:../properties
-      typescript:
-        specifier: ~6.0.3
-        version: 6.0.3
 
   tools/one-package:
     devDependencies:

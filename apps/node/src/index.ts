@@ -22,3 +22,23 @@ export type { RunningNode } from "./node/running-node.ts";
 // `pages`.
 export { statusPage } from "./page/serve-page.ts";
 export { type StartNodeOptions, startNode } from "./server/start-node.ts";
+
+// For those who supply a consensus or a transport between nodes.
+
+export type { ClusterSecret, TlsIdentity } from "@khonsu/transport-connect/internal";
+export type {
+  ConsensusContext,
+  CreateConsensus,
+  GroupError,
+  GroupReport,
+  NodeConsensus,
+} from "./node/consensus/node-consensus.ts";
+export type { NodeLog } from "./node/logger.ts";
+export type { NodePlugin } from "./node/plugin.ts";
+export type {
+  CreateTransport,
+  LinkStatus,
+  MessageOptions,
+  NodeTransport,
+  TransportContext,
+} from "./node/transport/node-transport.ts";

@@ -9,9 +9,8 @@ import {
   shardsOf,
 } from "@khonsu/cluster/internal";
 import { UNITS_PER_MILLISECOND } from "@khonsu/cluster/time-format";
-import type { LinkState, PeerStatus } from "@khonsu/transport-connect/internal";
 import type { NodeConfig } from "./config/schema.ts";
-import type { GroupReport, HostedGroups } from "./consensus/hosted-groups.ts";
+import type { GroupReport, NodeConsensus } from "./consensus/node-consensus.ts";
 import type { Telemetry } from "./metrics/telemetry.ts";
 import type {
   ClockStatus,
@@ -22,9 +21,21 @@ import type {
   ShardStatusReport,
   ShardUsage,
 } from "./node-status.ts";
+import type { LinkStatus } from "./transport/node-transport.ts";
 import { VERSION } from "./version.ts";
 
 const JOINING: ReadonlySet<string> = new Set(["learner", "outsider"]);
+/** The figures that a consensus may omit from its report. */
+const IDLE_LOG = {
+  trimmed: 0,
+  checkpoint: 0,
+  lag: 0,
+  followers: [],
+  queued: 0,
+  inFlight: 0,
+  fetching: null,
+  fencedBecause: null,
+} as const;
 
 /** The parts that a status is built from. */
 export interface StatusSources {
@@ -33,13 +44,13 @@ export interface StatusSources {
   readonly startedAt: number;
   readonly appVersion?: string | undefined;
   readonly telemetry: Telemetry;
-  readonly groups: HostedGroups;
+  readonly groups: NodeConsensus;
   /** Undefined until the node is open. */
   readonly member: ClusterMember | undefined;
   readonly comparison: ReplicaComparison | undefined;
   /** The last reason why a replica could not be opened, by group. */
   readonly openFailures: ReadonlyMap<number, unknown>;
-  readonly links: readonly PeerStatus[];
+  readonly links: readonly LinkStatus[];
   /** Additional reasons why the node does not serve, besides those that its parts report. */
   readonly problems: readonly string[];
   /** Besides those of the groups. */
@@ -163,6 +174,8 @@ function describeReplica(
   const { machine, shard } = log;
   const stalled = member?.stalledMigration;
   return {
+    ...IDLE_LOG,
+    decided: report.applied,
     ...report,
     refusesData: fullBecause !== undefined,
     inDoubt: machine.preparedCount,
@@ -188,7 +201,8 @@ function problemsOf(
   if (member?.directory.state === undefined) problems.push("the node does not know its cluster yet");
   if (member?.isRetired) problems.push("the cluster has removed this node");
   if (groups.problem !== undefined) problems.push(groups.problem);
-  for (const [group, error] of groups.fenced) problems.push(`group ${group} is fenced: ${error.message}`);
+  for (const [group, error] of groups.fenced ?? [])
+    problems.push(`group ${group} is fenced: ${error.message}`);
   const logs = [
     ["the directory", groups.report(DIRECTORY_GROUP)] as const,
     ...shards.map(({ here, shard }) => [`shard ${shard}`, here] as const),
@@ -235,7 +249,7 @@ function list(shards: readonly ShardStatusReport[]): string {
 function describeMembers(
   self: number,
   state: DirectoryState | undefined,
-  links: readonly PeerStatus[],
+  links: readonly LinkStatus[],
 ): MemberStatus[] {
   const byNode = new Map(links.map((link) => [link.node, link]));
   return [...(state?.members.values() ?? [])].map((member) => {
@@ -256,6 +270,6 @@ function describeMembers(
   });
 }
 
-function linkOf(state: LinkState | undefined): MemberStatus["link"] {
+function linkOf(state: LinkStatus["state"] | undefined): MemberStatus["link"] {
   return state === "up" ? "up" : state === "connecting" || state === "waiting" ? "connecting" : "down";
 }

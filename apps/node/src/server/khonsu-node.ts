@@ -24,7 +24,6 @@ import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
   type ClusterSecret,
   HeldResponses,
-  PeerNetwork,
   type ProtocolRange,
   type RunningServer,
   SHARD_CHANNEL,
@@ -44,8 +43,8 @@ import { NodeError } from "../node/config/errors.ts";
 import { portOf, readIdentity } from "../node/config/parts.ts";
 import { MEMORY_PERCENT_DEFAULT, type NodeConfig } from "../node/config/schema.ts";
 import { seedsOf } from "../node/config/seeds.ts";
-import { hostGroups } from "../node/consensus/host-groups.ts";
-import type { HostedGroups } from "../node/consensus/hosted-groups.ts";
+import { claimLogs } from "../node/consensus/claim-logs.ts";
+import type { NodeConsensus } from "../node/consensus/node-consensus.ts";
 import { describeNode, isReady, type StatusSources } from "../node/describe-node.ts";
 import { ADMIN_PATH, adminRoute } from "../node/http/admin-route.ts";
 import { APP_PATH, DATA_PATHS, type HttpRoute, httpRoutes, REPORT_PATHS } from "../node/http/http-routes.ts";
@@ -55,16 +54,18 @@ import { Telemetry } from "../node/metrics/telemetry.ts";
 import type { NodeStatus } from "../node/node-status.ts";
 import { bareHost, ownAddress } from "../node/own-address.ts";
 import { PeerAddresses } from "../node/peer-addresses.ts";
+import type { NodePlugin } from "../node/plugin.ts";
 import { RecordFile } from "../node/record-file.ts";
 import { ResourceGuard, withResourceGuard } from "../node/resource-guard.ts";
 import type { RunningNode } from "../node/running-node.ts";
-import { authenticatesPeers, checkExposure } from "../node/security/exposure.ts";
+import { authenticatesPeers, checkExposure, checkTransport } from "../node/security/exposure.ts";
 import { HostCheck } from "../node/security/host-check.ts";
 import { rankOf } from "../node/security/request-rank.ts";
 import { SecretReloader } from "../node/security/secret-reloader.ts";
 import { TlsReloader } from "../node/security/tls-reloader.ts";
 import { Visitors } from "../node/security/visitors.ts";
 import { limited } from "../node/size-limit.ts";
+import type { CreateTransport, NodeTransport } from "../node/transport/node-transport.ts";
 import { VERSION } from "../node/version.ts";
 import { dataRoute } from "../page/data/data-route.ts";
 import { ClusterReporter, REPORT_CHANNEL } from "../report/cluster-reporter.ts";
@@ -78,7 +79,7 @@ const DIRECTORY_CHANNEL = "directory";
 /** The channel between nodes for the digests by which replicas are compared. */
 const DIGEST_CHANNEL = "digest";
 
-export interface KhonsuNodeOptions {
+export interface KhonsuNodeOptions extends Required<NodePlugin> {
   readonly isProcess: boolean;
   readonly onOwned: (() => Promise<void>) | undefined;
   readonly pages: readonly HttpRoute[];
@@ -95,16 +96,17 @@ export class KhonsuNode implements RunningNode {
   readonly #onOwned: (() => Promise<void>) | undefined;
   readonly #pages: readonly HttpRoute[];
   readonly #peerProtocol: ProtocolRange | undefined;
+  readonly #createTransport: CreateTransport;
   readonly #closers = new Closers();
   readonly #telemetry: Telemetry;
-  readonly #groups: HostedGroups;
+  readonly #groups: NodeConsensus;
   readonly #reporter: ClusterReporter;
   readonly #held = new HeldResponses({ runtime: systemRuntime });
   /** The disk of the logs; undefined if they are elsewhere. */
   readonly #disk: FreeSpace | undefined;
   readonly #resources: ResourceGuard;
   readonly #startedAt = Date.now();
-  #peers: PeerNetwork | undefined;
+  #peers: NodeTransport | undefined;
   #secret: ClusterSecret | undefined;
   #tokens: TokenFile | undefined;
   #server: RunningServer | undefined;
@@ -126,7 +128,9 @@ export class KhonsuNode implements RunningNode {
   /** A node that is stopping serves until its running actions have ended. */
   #isServing = true;
 
-  constructor(config: NodeConfig, { isProcess, onOwned, pages, peerProtocol }: KhonsuNodeOptions) {
+  constructor(config: NodeConfig, options: KhonsuNodeOptions) {
+    const { isProcess, onOwned, pages, peerProtocol, consensus, transport } = options;
+    this.#createTransport = transport;
     this.#config = config;
     this.#address = ownAddress(config).address;
     this.#isProcess = isProcess;
@@ -135,23 +139,21 @@ export class KhonsuNode implements RunningNode {
     this.#peerProtocol = peerProtocol;
     const { cluster, data, limits, log, node } = config;
     const { memoryPercent = MEMORY_PERCENT_DEFAULT } = limits;
-    this.#disk = config.consensus.kind === "etcd" ? undefined : new FreeSpace(data);
+    const logger = createLogger(log.level, { cluster, node });
+    this.#telemetry = new Telemetry(node, logger, systemRuntime.now, () => this.status(), isProcess);
+    this.#groups = consensus({
+      config,
+      log: logger,
+      send: (to, group, message, options) => this.#peers?.send(to, group, message, options),
+      onSync: (milliseconds) => this.#telemetry.onSync(milliseconds),
+      onFenced: (group, error) => this.#telemetry.onFenced(group, error, this.#groups.isOutOfSpace),
+    });
+    this.#disk = this.#groups.isRemote === true ? undefined : new FreeSpace(data);
     this.#resources = new ResourceGuard({
       memoryPercent,
       disk: this.#disk,
       logsFull: () => this.#groups.fullBecause,
       now: systemRuntime.now,
-    });
-    const logger = createLogger(log.level, { cluster, node });
-    this.#telemetry = new Telemetry(node, logger, systemRuntime.now, () => this.status(), isProcess);
-    this.#groups = hostGroups({
-      config,
-      log: logger,
-      runtime: systemRuntime,
-      // Pieces of checkpoints are sent separately, so that they do not delay other messages.
-      send: (to, group, message, options) => this.#peers?.send(to, group, message, options),
-      onSync: (milliseconds) => this.#telemetry.onSync(milliseconds),
-      onFenced: (group, error) => this.#telemetry.onFenced(group, error, this.#groups.isOutOfSpace),
     });
     this.#reporter = new ClusterReporter({
       status: () => this.status(),
@@ -180,6 +182,7 @@ export class KhonsuNode implements RunningNode {
   async open(): Promise<void> {
     const { data } = this.#config;
     await makeDirectory(data);
+    await claimLogs(data, this.#groups.name);
     await this.#groups.start();
     this.#closers.defer(() => this.#groups.close());
     await this.#onOwned?.();
@@ -321,7 +324,9 @@ export class KhonsuNode implements RunningNode {
     if (!force && this.#member !== undefined) {
       log.info("stopping: leadership is handed over");
       await atMost(halfMs, this.#member.handOver());
-      const groups = this.#groups.led();
+      const groups = this.#member.record.current.replicas
+        .map(({ group }) => group)
+        .filter((group) => this.#groups.report(group)?.role === "leader");
       if (groups.length > 0)
         log.info({ groups }, "still the leader here: the remaining nodes will elect a new one");
     }
@@ -334,10 +339,10 @@ export class KhonsuNode implements RunningNode {
   }
 
   /** Applies renewed certificates to the listener and to the links to other nodes. */
-  #keepTls(identity: TlsIdentity, peers: PeerNetwork): void {
+  #keepTls(identity: TlsIdentity, peers: NodeTransport): void {
     const onRenewed = (renewed: TlsIdentity): void => {
       this.#server?.renewTls(renewed);
-      peers.renewTls(renewed);
+      peers.renewTls?.(renewed);
     };
     const files = this.#config.tls!;
     const renewal = new TlsReloader({ files, identity, log: this.#telemetry.log, onRenewed });
@@ -346,12 +351,12 @@ export class KhonsuNode implements RunningNode {
   }
 
   /** Applies a changed cluster secret to the links to other nodes. */
-  #keepSecret(secret: ClusterSecret | undefined, peers: PeerNetwork): void {
+  #keepSecret(secret: ClusterSecret | undefined, peers: NodeTransport): void {
     const config = this.#config;
     if (config.secretFile === undefined || config.secret !== undefined) return;
     const onRenewed = (renewed: ClusterSecret | undefined): void => {
       this.#secret = renewed;
-      peers.renewSecret(renewed);
+      peers.renewSecret?.(renewed);
     };
     const renewal = new SecretReloader({ config, secret, log: this.#telemetry.log, onRenewed });
     this.#reloaded.set("cluster secret", renewal);
@@ -435,27 +440,32 @@ export class KhonsuNode implements RunningNode {
     };
   }
 
-  #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): PeerNetwork {
-    const { limits, node } = this.#config;
-    const peers = new PeerNetwork({
-      identity: () => ({
-        ...{ ...this.#identity, node, speaks: this.#peerProtocol },
-        starts: this.#member?.record.current.starts,
-      }),
-      tls,
+  #openPeers(tls: TlsIdentity | undefined, secret: ClusterSecret | undefined): NodeTransport {
+    const { node } = this.#config;
+    const peers = this.#createTransport({
+      config: this.#config,
+      log: this.#telemetry.log,
       secret,
-      introduce: () => introductionTo(this.#config, this.#member?.directory.state, this.#tokens),
-      limits: { messageBytesMax: messageBytesMax(this.#config), queueBytesMax: limits.peerQueueBytes },
-      onMessage: (_from, group, message) => this.#groups.receive(group, message),
+      tls,
+      messageBytesMax: messageBytesMax(this.#config),
+      clusterId: () => this.#identity.clusterId,
+      onMessage: (_from, group, message) => this.#groups.receive?.(group, message),
       onCall: (from, channel, body) => this.#respond(from, channel, body),
-      onEvent: (event) => {
-        this.#telemetry.onPeerEvent(event);
-        if (event.kind === "disowned") this.#standAside(event.error);
-      },
-      memory: {
-        get: (other) => this.#member?.record.current.seen?.[other],
-        set: (other, start) => {
-          this.#member?.record.remember(other, start).catch(this.#onRecordFailure);
+      handshake: {
+        identity: () => ({
+          ...{ ...this.#identity, node, speaks: this.#peerProtocol },
+          starts: this.#member?.record.current.starts,
+        }),
+        introduce: () => introductionTo(this.#config, this.#member?.directory.state, this.#tokens),
+        onEvent: (event) => {
+          this.#telemetry.onPeerEvent(event);
+          if (event.kind === "disowned") this.#standAside(event.error);
+        },
+        memory: {
+          get: (other) => this.#member?.record.current.seen?.[other],
+          set: (other, start) => {
+            this.#member?.record.remember(other, start).catch(this.#onRecordFailure);
+          },
         },
       },
     });
@@ -465,6 +475,7 @@ export class KhonsuNode implements RunningNode {
     this.#closers.defer(() => this.#member?.record.settled());
     this.#closers.defer(() => peers.close());
     this.#closers.defer(() => this.#held.close());
+    checkTransport(this.#config, peers);
     return peers;
   }
 
@@ -488,7 +499,7 @@ export class KhonsuNode implements RunningNode {
     }
   }
 
-  async #openMember(peers: PeerNetwork): Promise<ClusterMember> {
+  async #openMember(peers: NodeTransport): Promise<ClusterMember> {
     const { data, bootstrap, node, placement, retention, weight, zone } = this.#config;
     const { log } = this.#telemetry;
     const { delimiter, replicas, shardBytes = SHARD_BYTES_DEFAULT, shards } = placement;
@@ -504,7 +515,7 @@ export class KhonsuNode implements RunningNode {
       onCluster: (clusterId, incarnation) => {
         this.#identity = { clusterId, incarnation };
       },
-      openConsensus: this.#groups.open,
+      openConsensus: (group, application, how) => this.#groups.open(group, application, how),
       dropConsensus: (group, isEnded = false) => this.#groups.drop(group, isEnded),
       onProblem: (group, err) => {
         this.#openFailures.set(group, err);
@@ -544,7 +555,7 @@ export class KhonsuNode implements RunningNode {
     return member;
   }
 
-  #compareReplicas({ node }: ClusterMember, peers: PeerNetwork): void {
+  #compareReplicas({ node }: ClusterMember, peers: NodeTransport): void {
     const { log } = this.#telemetry;
     const comparison = new ReplicaComparison({
       self: this.node,
@@ -562,7 +573,7 @@ export class KhonsuNode implements RunningNode {
     this.#closers.defer(() => comparison.close());
   }
 
-  async #listen(tls: TlsIdentity | undefined, peers: PeerNetwork, member: ClusterMember): Promise<void> {
+  async #listen(tls: TlsIdentity | undefined, peers: NodeTransport, member: ClusterMember): Promise<void> {
     const { limits, listen } = this.#config;
     const { log, metrics } = this.#telemetry;
     const authenticator = authenticatorOf(this.#config, log, this.#closers);
@@ -614,7 +625,7 @@ export class KhonsuNode implements RunningNode {
         unsentBytesMax: unsentBytesMax(this.#config),
       },
       routes: (router, streams) => {
-        peers.routes(router, streams);
+        peers.routes?.(router, streams);
         clients(router, streams);
         flights(streams);
         app?.addSocket(streams);
@@ -630,6 +641,7 @@ export class KhonsuNode implements RunningNode {
       }).screen,
       onFailure: (what, err) => log.warn({ what, err }, "a request could not be answered"),
     });
+    await peers.listen?.(bareHost(listen.host), this.#server.port);
     const { address, problem } = ownAddress(this.#config, this.#server.port);
     this.#address = address;
     if (problem !== undefined) log.warn({ address, listens: listen.host }, problem);
@@ -647,7 +659,7 @@ export class KhonsuNode implements RunningNode {
     if (this.#joinFailure !== undefined || this.#stopping !== undefined) return;
     this.#joinFailure = error;
     this.#telemetry.log.fatal({ err: error }, "THIS NODE STANDS ASIDE: its data directory is a copy");
-    this.#peers?.close();
+    void this.#peers?.close();
     void this.#member?.close();
   }
 

@@ -3,10 +3,11 @@ import type { ProtocolRange } from "@khonsu/transport-connect/internal";
 import { resolveConfig } from "../node/config/load.ts";
 import type { NodeConfigInput } from "../node/config/schema.ts";
 import type { HttpRoute } from "../node/http/http-routes.ts";
+import { chooseParts, type NodePlugin } from "../node/plugin.ts";
 import type { RunningNode } from "../node/running-node.ts";
 import { KhonsuNode } from "./khonsu-node.ts";
 
-export interface StartNodeOptions {
+export interface StartNodeOptions extends NodePlugin {
   /**
    * Whether this node's metrics include those of the process. Default: false, since a process may have
    * several nodes.
@@ -43,7 +44,9 @@ export async function startNode(
   options: StartNodeOptions = {},
 ): Promise<RunningNode> {
   const { isProcess = false, onOwned, pages = [], peerProtocol } = options;
-  const node = new KhonsuNode(resolveConfig(input), { isProcess, onOwned, pages, peerProtocol });
+  const config = resolveConfig(input);
+  const parts = await chooseParts(config, options);
+  const node = new KhonsuNode(config, { ...parts, isProcess, onOwned, pages, peerProtocol });
   try {
     await node.open();
   } catch (error) {

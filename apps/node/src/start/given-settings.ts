@@ -8,7 +8,8 @@ import { settingsIn } from "../node/config/overrides.ts";
 
 /** The folder and the options of the command determine these settings. */
 const OF_THE_FOLDER: ReadonlySet<string> = new Set(["node", "data", "join", "listen.host", "listen.port"]);
-const PATHS = /^(tokens|secretFile|app\.module|users\.keyFile|tls\..*|consensus\.(passwordFile|tls\..*))$/;
+const PATHS =
+  /^(tokens|secretFile|plugin|app\.module|users\.keyFile|tls\..*|consensus\.(passwordFile|tls\..*))$/;
 
 /** @returns all of them as "path=value", in increasing order of precedence */
 export function givenSettings(

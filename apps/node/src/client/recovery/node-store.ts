@@ -57,7 +57,9 @@ async function copyOfLogs(folder: string): Promise<string> {
   const found = await stat(logs).catch(() => undefined);
   if (found === undefined) throw absent(`The node in ${folder} has no logs`);
   if (!found.isDirectory())
-    throw absent(`The node in ${folder} keeps its data in etcd: start a node, and use --address`);
+    throw absent(
+      `The node in ${folder} keeps its data in etcd or in a plugin: start a node, and use --address`,
+    );
   const copy = await copyStore(logs);
   if (copy === undefined) throw running(folder);
   // The copy takes the lock of the original. A folder that cannot be written has no running node.

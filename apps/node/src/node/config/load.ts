@@ -43,8 +43,8 @@ export async function loadConfig({ file, environment = {}, flags = [] }: ConfigS
  * the file's directory wherever they are given, since a node would not find its data otherwise.
  */
 function withModuleFromHere(setting: string): string {
-  const [, path] = /^app\.module=(.+)$/s.exec(setting) ?? [];
-  return path !== undefined && existsSync(path) ? `app.module=${resolve(path)}` : setting;
+  const [, name, path] = /^(app\.module|plugin)=(.+)$/s.exec(setting) ?? [];
+  return path !== undefined && existsSync(path) ? `${name}=${resolve(path)}` : setting;
 }
 
 /**
@@ -153,6 +153,7 @@ function withAbsolutePaths(config: NodeConfig, base: string): NodeConfig {
     },
     ...(app === undefined ? {} : { app: { ...app, module: absolute(app.module) } }),
     ...(users?.keyFile === undefined ? {} : { users: { ...users, keyFile: absolute(users.keyFile) } }),
+    ...(config.plugin === undefined ? {} : { plugin: absolute(config.plugin) }),
     ...(config.tokens === undefined ? {} : { tokens: absolute(config.tokens) }),
     ...(config.secretFile === undefined ? {} : { secretFile: absolute(config.secretFile) }),
     ...(tls === undefined

@@ -306,6 +306,11 @@ export const configSchema = z
       })
       .prefault({}),
     consensus: consensus.prefault({}),
+    plugin: path
+      .optional()
+      .describe(
+        "A JavaScript or TypeScript module that exports another consensus, another transport between nodes, or both.",
+      ),
     checkpoints: z
       .strictObject({
         entries: z

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EtcdLogs } from "@khonsu/consensus-etcd";
-import { systemRuntime } from "@khonsu/core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { resolveConfig } from "../config/load.ts";
 import { createLogger } from "../logger.ts";
@@ -12,12 +11,10 @@ import { EtcdGroups } from "./etcd-groups.ts";
 test("a group is recovering while it replays its log or fetches a checkpoint", async () => {
   const data = mkdtempSync(join(tmpdir(), "khonsu-etcd-groups-"));
   const groups = new EtcdGroups({
-    runtime: systemRuntime,
     config: resolveConfig({
       ...{ node: 1, cluster: "reported", data, bootstrap: [{ node: 1, address: "127.0.0.1:0" }] },
       consensus: { kind: "etcd", endpoints: ["127.0.0.1:0"] },
     }),
-    path: join(data, "consensus"),
     log: createLogger("silent", {}),
     onFenced: () => {},
   });

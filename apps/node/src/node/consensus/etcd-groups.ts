@@ -2,30 +2,22 @@
 
 import type { OpenConsensus } from "@khonsu/cluster";
 import { EtcdClient, type EtcdError, EtcdLogs, type EtcdTls } from "@khonsu/consensus-etcd";
-import type { Runtime } from "@khonsu/core";
+import { systemRuntime } from "@khonsu/core";
 import { readText } from "../../read-text.ts";
 import { NodeError } from "../config/errors.ts";
 import type { NodeConfig } from "../config/schema.ts";
-import type { Logger } from "../logger.ts";
-import { claimLogs } from "./claim-logs.ts";
-import type { GroupReport, HostedGroups } from "./hosted-groups.ts";
+import type { ConsensusContext, GroupReport, NodeConsensus } from "./node-consensus.ts";
 
-export interface EtcdGroupsOptions {
-  readonly runtime: Runtime;
-  readonly config: Pick<NodeConfig, "checkpoints" | "consensus">;
-  /** The file in which the node records its kind of consensus. */
-  readonly path: string;
-  readonly log: Logger;
-  /** Reports that a group has stopped permanently. */
-  readonly onFenced: (group: number, error: EtcdError) => void;
-}
+type EtcdGroupsOptions = Pick<ConsensusContext, "config" | "log" | "onFenced">;
 
 interface Opened {
   readonly etcd: EtcdClient;
   readonly logs: EtcdLogs;
 }
 
-export class EtcdGroups implements HostedGroups {
+export class EtcdGroups implements NodeConsensus {
+  readonly name = "etcd";
+  readonly isRemote = true;
   readonly needsMajority = false;
   readonly #options: EtcdGroupsOptions;
   readonly #fenced = new Map<number, EtcdError>();
@@ -36,8 +28,7 @@ export class EtcdGroups implements HostedGroups {
   }
 
   async start(): Promise<void> {
-    const { config, path, runtime } = this.#options;
-    await claimLogs(path, "etcd");
+    const { config } = this.#options;
     const { endpoints = [], historyMs, leaseSeconds, passwordFile, prefix, tls, user } = config.consensus;
     const etcd = new EtcdClient({
       endpoints,
@@ -48,7 +39,7 @@ export class EtcdGroups implements HostedGroups {
     const { bytes, entries, retainEntries } = config.checkpoints;
     const logs = new EtcdLogs({
       etcd,
-      runtime,
+      runtime: systemRuntime,
       prefix,
       leaseSeconds,
       historyMs,
@@ -68,9 +59,6 @@ export class EtcdGroups implements HostedGroups {
     await (isEnded ? logs?.dissolve(group) : logs?.drop(group));
   }
 
-  /** Nodes exchange no log messages. */
-  receive(): void {}
-
   report(group: number): GroupReport | undefined {
     const log = this.#opened?.logs.get(group);
     if (log === undefined) return undefined;
@@ -79,12 +67,9 @@ export class EtcdGroups implements HostedGroups {
     return {
       role,
       applied: entry,
-      decided: entry,
       trimmed,
       checkpoint,
-      lag: 0,
       recovering: isReplaying === true || fetching !== undefined,
-      followers: [],
       queued,
       inFlight,
       fetching: fetching ?? null,
@@ -92,10 +77,6 @@ export class EtcdGroups implements HostedGroups {
       logStalled: this.#opened?.logs.failure?.code === "KHONSU_ETCD_UNREACHABLE",
       leader,
     };
-  }
-
-  led(): number[] {
-    return this.#opened?.logs.led() ?? [];
   }
 
   get fenced(): ReadonlyMap<number, EtcdError> {
@@ -124,8 +105,8 @@ export class EtcdGroups implements HostedGroups {
     const { log } = this.#options;
     const { fullBecause, warnings } = this;
     if (fullBecause !== undefined) log.error({ code: "KHONSU_ETCD_NO_SPACE" }, fullBecause);
-    else if (warnings.length === 0) log.info("etcd has room again");
-    for (const warning of warnings) log.warn(warning);
+    else if (warnings.length === 0) log.info({}, "etcd has room again");
+    for (const warning of warnings) log.warn({}, warning);
   }
 
   #onStopped(group: number, error: EtcdError): void {

@@ -17,10 +17,8 @@ import {
 } from "@khonsu/paxos";
 import { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
 import { decodeEnvelope } from "@khonsu/transport-connect";
-import type { PeerNetwork } from "@khonsu/transport-connect/internal";
 import { EnvelopeEncoder } from "@khonsu/transport-connect/internal";
-import { claimLogs } from "./claim-logs.ts";
-import type { GroupReport, HostedGroups } from "./hosted-groups.ts";
+import type { ConsensusContext, GroupReport, NodeConsensus } from "./node-consensus.ts";
 import { SharedTimers } from "./shared-timers.ts";
 
 /** Larger messages are sent separately, so that they do not delay others. */
@@ -40,7 +38,7 @@ export interface PaxosGroupsOptions {
   readonly limits: Partial<ReplicaOptions>;
   readonly tickMs: number;
   /** Sends a message to the replica of the group on another node, or drops it. */
-  readonly send: PeerNetwork["send"];
+  readonly send: ConsensusContext["send"];
   /** Changes the state that a group has read from the disk, for disaster recovery. Default: no change. */
   readonly onRecovered?: (recovered: Recovered) => Recovered;
   /** Reports the milliseconds that a synced write took. */
@@ -59,7 +57,8 @@ interface HostedGroup {
   readonly close: () => Promise<void>;
 }
 
-export class PaxosGroups implements HostedGroups {
+export class PaxosGroups implements NodeConsensus {
+  readonly name = "paxos";
   readonly needsMajority = true;
   readonly #options: PaxosGroupsOptions;
   readonly #timers: SharedTimers;
@@ -75,7 +74,6 @@ export class PaxosGroups implements HostedGroups {
 
   async start(): Promise<void> {
     const { directory, onCut, onSync } = this.#options;
-    await claimLogs(directory, "paxos");
     // Files would prevent a downgrade of this node, so they wait until one of its shards does that too.
     const usesValueFiles = () =>
       [...this.#groups.values()].some(({ application }) => application.excludesEarlierReleases?.());
@@ -134,7 +132,7 @@ export class PaxosGroups implements HostedGroups {
     this.#groups.get(group)?.log.receive(decodeEnvelope(message));
   }
 
-  report(group: number): GroupReport | undefined {
+  report(group: number): Required<GroupReport> | undefined {
     const log = this.#groups.get(group)?.log;
     if (log === undefined) return undefined;
     const status = log.describe();
@@ -181,10 +179,6 @@ export class PaxosGroups implements HostedGroups {
 
   get fenced(): ReadonlyMap<number, PaxosError> {
     return this.#fenced;
-  }
-
-  led(): number[] {
-    return [...this.#groups].filter(([, { log }]) => log.status().isLeader).map(([group]) => group);
   }
 
   async drop(group: number): Promise<void> {

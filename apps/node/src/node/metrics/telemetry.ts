@@ -1,6 +1,6 @@
 /** The telemetry of a running node: its log, its metrics, and the counts for its status. */
 import type { PeerEvent } from "@khonsu/transport-connect/internal";
-import type { GroupError } from "../consensus/hosted-groups.ts";
+import type { GroupError } from "../consensus/node-consensus.ts";
 import type { Logger } from "../logger.ts";
 import { NodeResources } from "../node-resources.ts";
 import type { MemoryStatus, NodeStatus, StorageStatus } from "../node-status.ts";

@@ -8,6 +8,7 @@ import type { ClusterSecret } from "@khonsu/transport-connect/internal";
 import { NodeError } from "../config/errors.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { bareHost, isLoopback } from "../own-address.ts";
+import type { NodeTransport } from "../transport/node-transport.ts";
 
 export function authenticatesClients({ tls, tokens }: Pick<NodeConfig, "tls" | "tokens">): boolean {
   return tokens !== undefined || tls?.clientCa !== undefined;
@@ -43,4 +44,19 @@ export async function checkExposure(config: NodeConfig, secret: ClusterSecret | 
     "KHONSU_CONFIG_INVALID",
     `Cannot listen on ${config.listen.host}: anyone who reaches the port could read and change all data. Set ${missing.join(", and ")}. If only trusted programs can reach the port, use --set open=true`,
   );
+}
+
+/**
+ * `checkExposure` takes a secret or a CA in the settings as proof that nodes authenticate, and `tls` promises
+ * encryption. Neither holds if the transport between nodes ignores those settings (CL-18).
+ *
+ * @throws NodeError `KHONSU_CONFIG_INVALID` if the settings ask for a protection that the transport lacks
+ */
+export function checkTransport({ secret, secretFile, tls }: NodeConfig, transport: NodeTransport): void {
+  const refusal = (what: string, why: string): NodeError =>
+    new NodeError("KHONSU_CONFIG_INVALID", `Cannot use ${what}: the transport between nodes ${why}`);
+  if ((secret ?? secretFile) !== undefined && transport.renewSecret === undefined)
+    throw refusal("a cluster secret", "would accept nodes that lack it");
+  if (tls !== undefined && transport.renewTls === undefined)
+    throw refusal("tls", "would neither encrypt its links nor verify certificates");
 }

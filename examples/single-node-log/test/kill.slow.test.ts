@@ -48,6 +48,6 @@ test("a killed process keeps all acknowledged transactions, and none is partiall
   for (let number = 1; number <= acknowledged; number++) expect(found.get(number)).toBe(4);
   for (const count of found.values()) expect(count).toBe(4);
   expect(found.size).toBeLessThanOrEqual(acknowledged + 1);
-  await node.close();
+  await node.stop();
   await rm(directory, { recursive: true });
 });
