@@ -43,7 +43,6 @@ export type {
   LogApplication,
   OpenConsensus,
   ReplicaStart,
-  ShardAccess,
   ShardRequest,
   ShardResponse,
   StartMode,

@@ -38,7 +38,7 @@ export type {
 export { PeerNetwork } from "./peers/peer-network.ts";
 export { NO_HANDLERS } from "./peers/peer-stream.ts";
 export { SHARD_CHANNEL, serveShardRequest, shardTransport } from "./peers/shard-transport.ts";
-export type { LinkState, PeerEvent, PeerStatus } from "./peers/status.ts";
+export type { PeerEvent } from "./peers/status.ts";
 export { expiriesOf } from "./server/certificate.ts";
 export { backlogOf, type NodeResponse } from "./server/connect-handler.ts";
 export { addressOf, connectionOf, type NodeRequest } from "./server/connection-info.ts";

@@ -16,9 +16,8 @@ import {
   type ClusterTransactOptions,
   type ClusterWatch,
   type ClusterWatchOptions,
-  type ShardAccess,
 } from "@khonsu/cluster";
-import { LedKeys, ReplicaComparison, SHARD_BYTES_DEFAULT } from "@khonsu/cluster/internal";
+import { LedKeys, ReplicaComparison, SHARD_BYTES_DEFAULT, type ShardAccess } from "@khonsu/cluster/internal";
 import { type LiveOptions, type LiveQuery, systemRuntime } from "@khonsu/core";
 import { FreeSpace, makeDirectory } from "@khonsu/storage-level/internal";
 import {
