@@ -62,3 +62,8 @@ test.each([
   expect(codes.reduce((sum, code) => sum + gzipSync(code).length, 0)).toBeLessThanOrEqual(GZIPPED_BYTES_MAX);
   expect(chunks.some((chunk) => !first.has(chunk) && chunk.code.includes("KHSTREAM"))).toBe(true);
 });
+
+test("a page needs no explicit resource management, which Safari 26 lacks", async () => {
+  for (const { code } of await withEsbuild())
+    expect(code).not.toMatch(/\busing [\w$]+=|Symbol\.(dispose|asyncDispose)|DisposableStack/);
+});
