@@ -243,6 +243,13 @@ describe("the token file", () => {
     await expect.poll(() => tokens.problem).toBeUndefined();
   });
 
+  test("revokes a token although a name in it is not UTF-8", async () => {
+    write({ tokens: [{ name: "a", token: TOKEN }] });
+    await expect.poll(() => tokens.authenticate(TOKEN), { timeout: 5000 }).toBeDefined();
+    writeFileSync(path, JSON.stringify({ tokens: [{ name: "José", token: TOKEN.toUpperCase() }] }), "latin1");
+    await expect.poll(() => tokens.authenticate(TOKEN), { timeout: 5000 }).toBeUndefined();
+  });
+
   test.each(["utf8", "utf16le"] as const)(
     "may be %s with a byte-order mark, and expire in UTC",
     (encoding) => {

@@ -127,7 +127,8 @@ function readText(path: string): string {
     const bytes = readFileSync(path);
     // Tools of Windows write a byte-order mark, and some UTF-16.
     const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    // Invalid bytes are no error, since the tokens that the file no longer lists must still be revoked.
+    return new TextDecoder(encoding).decode(bytes);
   } catch (cause) {
     throw invalid(path, messageOf(cause), cause);
   }
