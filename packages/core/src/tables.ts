@@ -10,16 +10,20 @@ export { appendedDifference, writtenDifference, writtenKeys } from "./access/own
 export { LOOKUPS_MAX, type TableAccess } from "./access/table-access.ts";
 export type { IndexedTable, TableGuards } from "./access/table-guards.ts";
 export { type ListOptions, type StoredKey, selectionOf, type TableSummary } from "./access/table-listing.ts";
-export { describeTable, metadataOf, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
+export { describeTable, rowTypeOf, type TableMetadata } from "./access/table-metadata.ts";
 export { isDeclaredAs, openDeclared, type TableStore } from "./access/table-store.ts";
 export { batchOfColumns, emptyBatchOf } from "./arrow/batch-of-columns.ts";
 export { declaredSchema } from "./arrow/dictionaries/index-types.ts";
-export { doRowsFit } from "./arrow/schema.ts";
+export { areInterchangeable, doRowsFit } from "./arrow/schema.ts";
 export { bytesOfCell, cellOfText, isSameCell, textOfCell } from "./cells/cell.ts";
 export { cellsOfRow, cellTypeOf } from "./cells/cell-types.ts";
 export { cellValuesOf } from "./cells/cell-values.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { decimalOfCell } from "./engine/cells/decimal-text.ts";
+export { batchesOfContents, indexingKeys } from "./engine/value.ts";
+export { emptyTable } from "./engine/empty-table.ts";
+export { batchOfProjected } from "./engine/projected-rows.ts";
+export { differenceSince, type TableVersion } from "./engine/seen-versions.ts";
 export { sqlDefaultColumn, sqlDefaultOf, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
 export { checkTableKey } from "./key.ts";
@@ -161,13 +165,13 @@ export { StepVersions, versionAfterSteps } from "./transaction/step-versions.ts"
 export type { Overwritten } from "./transaction/write-watch.ts";
 export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
 export type { ChangePart } from "./values/change-part.ts";
-export { areInterchangeable, batchOfProjected, ClientRows, emptyTable } from "./values/client-rows.ts";
+export { ClientRows } from "./values/client-rows.ts";
 export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
+export { applySteps, combineUpserts, valueOfAdded } from "./values/own-writes.ts";
 export { RowList } from "./values/row-list.ts";
 export type { AddedRows } from "./values/rows.ts";
 export { changeRows, keyedBy } from "./values/rows-by-key.ts";
 export { combiningForTable, isCopiedForTable, tableBy } from "./values/stored-value.ts";
-export { differenceSince, type TableVersion } from "./values/table-difference.ts";
 export {
   applyTableChange,
   canBePrimaryKey,
@@ -176,6 +180,7 @@ export {
   declaredTable,
   definitionOf,
   mergeRows,
+  metadataOf,
   replaceRows,
   tableOfChunks,
   withDefinition,

@@ -40,14 +40,14 @@ export {
 } from "./ipc/stream-message.ts";
 export { StreamWriter, writeStream } from "./ipc/stream-writer.ts";
 export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capacity.ts";
+export { fromChunks } from "./table/chunked-value.ts";
 export { describeKey, keyColumnIndex } from "./table/key-column.ts";
-export type { ChangedRowIds, RowTable, TableChunk } from "./table/row-table.ts";
+export type { ChangedRowIds, RowTable, TableChunk, TableRow } from "./table/row-table.ts";
 export type { Rows } from "./values/rows.ts";
 export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";
 export {
   appendRows,
   chunksOf,
-  fromChunks,
   hasRoomFor,
   mergeToBatch,
   rowCount,
@@ -55,4 +55,4 @@ export {
   toBatch,
   toTable,
 } from "./values/stored-value.ts";
-export { type TableRecords, type TableRow, tableOf } from "./values/table-records.ts";
+export { type TableRecords, tableOf } from "./values/table-records.ts";

@@ -1,7 +1,8 @@
 /** Tests that a value reports which rows were appended since an older version of it. */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test } from "vitest";
-import { appendRows, chunksAddedTo, fromChunks, toBatch } from "../src/values/stored-value.ts";
+import { fromChunks } from "../src/table/chunked-value.ts";
+import { appendRows, chunksAddedTo, toBatch } from "../src/values/stored-value.ts";
 
 const rows = (...ids: number[]): RecordBatch => tableFromArrays({ id: Int32Array.from(ids) }).batches[0]!;
 const ids = (batches: readonly RecordBatch[] | undefined) =>

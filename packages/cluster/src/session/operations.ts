@@ -1,5 +1,6 @@
 /** Write intents as a shard receives them. */
 
+import { valueOfAdded } from "@khonsu/core/tables";
 import type { ConflictResolution } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type AddedRows, type Cells, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
@@ -63,7 +64,7 @@ export function toRowsOperation(
 ): RowsOperation {
   if (!(step instanceof ClientRows)) {
     const onConflict = namedResolution(policy.onConflict);
-    const steps = [{ put: encode(step.rows), deleted: undefined, onConflict, baseline, isReadBack }];
+    const steps = [{ put: encode(valueOfAdded(step)), deleted: undefined, onConflict, baseline, isReadBack }];
     return { kind: "rows", keyColumn: step.keyColumn!, steps, isDefaultKey: step.isDefaultKey || undefined };
   }
   const groups = encoded?.map(({ changes }) => changes) ?? groupsOf(step);
@@ -228,7 +229,7 @@ export function toMerge(
     if ("change" in step) return { ...encodeTableChange(step.change), keyColumn };
     if (!(step instanceof ClientRows))
       return {
-        rows: encode(step.rows),
+        rows: encode(valueOfAdded(step)),
         keyColumn,
         isDefaultKey: (i === 0 && step.isDefaultKey) || undefined,
       };

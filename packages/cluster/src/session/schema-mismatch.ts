@@ -1,4 +1,5 @@
 /** Finds the column that caused a schema mismatch. A shard's refusal has only the key and the error code. */
+import { valueOfAdded } from "@khonsu/core/tables";
 import { isKhonsuError } from "@khonsu/core";
 import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
 import { toBatch } from "@khonsu/core/values";
@@ -20,7 +21,7 @@ export async function describeMismatch(tx: ClusterState, key: string): Promise<s
       ? [{ rows: toBatch(intent.value), isPartial: false }]
       : steps.flatMap((step, i) => {
           if ("change" in step || (redefinedAt >= 0 && i > redefinedAt)) return [];
-          if (!(step instanceof ClientRows)) return { rows: toBatch(step.rows), isPartial: false };
+          if (!(step instanceof ClientRows)) return { rows: toBatch(valueOfAdded(step)), isPartial: false };
           return runsOf(step)
             .filter(([row]) => row!.cells !== undefined)
             .map((run) => ({ rows: batchOfProjected(step.project(run)), isPartial: true }));

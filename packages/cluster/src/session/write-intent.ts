@@ -4,7 +4,7 @@
  */
 
 import { type AddedRows, isAddition, MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
-import { ClientRows, emptyBatchOf, isSameKeyName, type TableChange } from "@khonsu/core/tables";
+import { applySteps, ClientRows, emptyBatchOf, isSameKeyName, type TableChange } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
 import type { StoredValue } from "@khonsu/core/values";
 import type { VersionIdentity } from "../shard/transaction.ts";
@@ -129,8 +129,8 @@ export function applyIntent(
   intent: Intent | undefined,
   base: StoredValue | undefined,
 ): StoredValue | undefined {
-  if (intent?.kind === "put") return intent.rows?.storedResultOver(intent.value) ?? intent.value;
-  if (intent?.kind === "merge") return intent.storedResultOver(base);
+  if (intent?.kind === "put") return (intent.rows && applySteps(intent.rows, intent.value)) ?? intent.value;
+  if (intent?.kind === "merge") return applySteps(intent, base);
   return intent?.kind === "delete" ? undefined : base;
 }
 

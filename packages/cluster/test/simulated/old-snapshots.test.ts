@@ -2,7 +2,7 @@
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
-import { Revision } from "../../../core/src/engine/revision.ts";
+import { Revision } from "../../../core/src/values/revision.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { range } from "../table-log.ts";
 

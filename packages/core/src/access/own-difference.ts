@@ -6,9 +6,8 @@ import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import type { TableDifference } from "../engine/table-difference.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
-import { isAddition, type MergeOperation } from "../transaction/merge-operation.ts";
+import { batchOfAdded, isAddition, type MergeOperation } from "../transaction/merge-operation.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
-import { toBatch } from "../values/stored-value.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
 /** Each read looks all written rows up, so a table with more is read whole. */
@@ -36,7 +35,7 @@ export function appendedDifference(steps: MergeOperation, table: Committed): Tab
   if (previous !== undefined || !isAddition(step) || (step.keyColumn ?? table.keyColumn) !== undefined)
     return undefined;
   const isUsable = step.rows.numRows <= WRITTEN_ROWS_MAX && doRowsFit(table.schema, step.rows.schema);
-  return isUsable ? { updated: [], deleted: [], rows: toBatch(step.rows) } : undefined;
+  return isUsable ? { updated: [], deleted: [], rows: batchOfAdded(step) } : undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** A table's metadata as a transaction sees it, and the row type derived from it. */
-import { Field, Schema } from "apache-arrow";
+import { Field, type RecordBatch, Schema } from "apache-arrow";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
@@ -8,9 +8,6 @@ import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
 import { normalRules } from "../row-codec/rule-options.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
-import { keyColumnOf } from "../values/rows-by-key.ts";
-import type { StoredValue } from "../values/stored-value.ts";
-import { definitionOf } from "../values/table-writes.ts";
 
 /** @internal */
 export interface TableMetadata {
@@ -20,9 +17,9 @@ export interface TableMetadata {
   readonly keyColumn: string | undefined;
 }
 
-/** @internal */
-export function metadataOf(value: StoredValue | undefined): TableMetadata | undefined {
-  return value && { schema: value.schema, definition: definitionOf(value), keyColumn: keyColumnOf(value) };
+/** The metadata of a plain batch, which has neither a definition nor a key. */
+export function metadataOfBatch({ schema }: RecordBatch): TableMetadata {
+  return { schema, definition: undefined, keyColumn: undefined };
 }
 
 /** @internal */

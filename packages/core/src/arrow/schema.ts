@@ -221,3 +221,9 @@ export function positionsByName(
   for (let i = fields.length - 1; i >= 0; i--) positions.set(nameOf(fields[i]!), i);
   return positions;
 }
+
+/** Whether rows with these columns can be taken for each other. @internal */
+export function areInterchangeable(a: Schema, b: Schema): boolean {
+  return a === b || (doRowsFit(a, b) && doRowsFit(b, a));
+}
+

@@ -5,6 +5,7 @@ import { heldBytes } from "../row-codec/stored-rows.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
 import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
+import type { Steps } from "../table/steps.ts";
 import { estimatedBytes } from "./rows/row-bytes.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
@@ -75,6 +76,16 @@ export function tableBy(value: Value, keyColumn: string, name: string, snapshot:
   }
   tablesOfValues.set(step, table);
   return table;
+}
+
+/**
+ * Indexes the rows by a key column, in steps.
+ *
+ * @throws KhonsuError as `tableBy`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key
+ * @internal
+ */
+export function indexingKeys(value: PlainValue, keyColumn: string, name: string): Steps<void> {
+  return tableBy(value, keyColumn, name, NEWEST).primary.build();
 }
 
 /** The table of the last version that has one, if rows were only appended since. */

@@ -4,9 +4,9 @@ import type { TableAccess } from "../access/table-access.ts";
 import type { DeclaredTable, TableStore } from "../access/table-store.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { doRowsFit } from "../arrow/schema.ts";
+import { batchOfProjected } from "../engine/projected-rows.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import type { PartitionLayout } from "../table/partition-layout.ts";
-import { batchOfProjected } from "../values/client-rows.ts";
 
 /**
  * Call it within a step. A `SpreadTable` would fetch the definition of each partition first, and refuse one

@@ -9,6 +9,7 @@ import type { TableGuards } from "../access/table-guards.ts";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import { isDeclaredAs, type TableStore } from "../access/table-store.ts";
 import type { CellRow } from "../cells/cell.ts";
+import { emptyTable } from "../engine/empty-table.ts";
 import type { PendingRow } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import { cellsOf, entryOf } from "../engine/table-reader.ts";
@@ -19,7 +20,6 @@ import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { PartitionFilter, PartitionLayout } from "../table/partition-layout.ts";
 import { comparePrefixes } from "../table/sort-value.ts";
 import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-policy.ts";
-import { emptyTable } from "../values/client-rows.ts";
 import { onlyKeyOf } from "./partition-keys.ts";
 
 /** @internal */

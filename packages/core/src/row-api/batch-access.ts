@@ -2,11 +2,10 @@
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableMetadata } from "../access/table-metadata.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
+import type { TableVersion } from "../engine/seen-versions.ts";
 import type { TransactionRules } from "../rules/transaction-rules.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
-import type { StoredValue } from "../values/stored-value.ts";
-import type { TableVersion } from "../values/table-difference.ts";
 
 /**
  * What only SQL needs from a kind of store, for one table by its name. Reads include the transaction's
@@ -20,8 +19,8 @@ export interface BatchAccess {
   /** The columns of a table that `metadata` has found. */
   schema(): Schema;
   noteMetadataRead(): void;
-  /** All rows as one value, with the index that it may have. @param isLookup as for `TableAccess.find` */
-  readValue(isLookup: boolean): MaybePromise<StoredValue | undefined>;
+  /** @param isLookup as for `TableAccess.find` */
+  readValue(isLookup: boolean): MaybePromise<WholeTable | undefined>;
   verify(): MaybePromise<void>;
   /** @param find looks up the rows that the transaction has written */
   changesSince(since: number | undefined, find: FindRows): MaybePromise<TableVersion | undefined>;
@@ -31,6 +30,17 @@ export interface BatchAccess {
   write(apply: () => void): void;
   /** Like `write`, for one that reads first. Later operations wait for it. */
   modify<T>(start: () => MaybePromise<T>): MaybePromise<T>;
+}
+
+/** All rows of a table, for a caller that looks up so many that single requests would cost more. @internal */
+export interface WholeTable {
+  readonly schema: Schema;
+  /**
+   * The rows that have one of the keys, in the order of the keys.
+   *
+   * @throws KhonsuError `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key
+   */
+  find(keyColumn: string, keys: readonly KeyValue[]): RecordBatch;
 }
 
 /** @internal */

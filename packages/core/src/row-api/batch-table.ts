@@ -13,6 +13,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import type { KeyValue } from "../arrow/key-value.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import { noteUniqueKeys, ROW_WRITES_MAX } from "../engine/batch-rows.ts";
+import type { TableVersion } from "../engine/seen-versions.ts";
 import { batchOfFound } from "../engine/table-reader.ts";
 import { findInPartitions } from "../partitions/find-rows.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
@@ -33,8 +34,6 @@ import { type SortValue, sortValueAt } from "../table/sort-value.ts";
 import type { Steps } from "../table/steps.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { Overwritten } from "../transaction/write-watch.ts";
-import { findRows } from "../values/rows-by-key.ts";
-import type { TableVersion } from "../values/table-difference.ts";
 import type { BatchAccess, WritingTransaction } from "./batch-access.ts";
 import { CellTable } from "./cell-table.ts";
 import { rowPolicy } from "./keyed-table.ts";
@@ -316,11 +315,10 @@ export class BatchTable {
     wanted: ReadonlyMap<KeyValue, number>,
     isLookup: boolean,
   ): Promise<RecordBatch> {
-    const [access, name] = [this.#access, this.#name];
     if (wanted.size > LOOKUPS_MAX && !(this.isLocal && index.name === "")) {
-      const value = await access.readValue(isLookup);
+      const value = await this.#access.readValue(isLookup);
       if (value === undefined) return emptyBatchOf(metadata.schema);
-      return findRows(value, [...wanted.keys()], keyNameOf(index.on), name);
+      return value.find(keyNameOf(index.on), [...wanted.keys()]);
     }
     if (index.name === "") return this.#find(metadata.keyColumn!, [...wanted.keys()], isLookup);
     const lookUp = (row: number) => {

@@ -11,7 +11,9 @@ import { doRowsFit } from "../arrow/schema.ts";
 import type { CellRow, Cells } from "../cells/cell.ts";
 import { cellsOfRow } from "../cells/cell-types.ts";
 import { keysIn } from "../engine/batch-keys.ts";
+import { emptyTable } from "../engine/empty-table.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
+import { batchOfProjected } from "../engine/projected-rows.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
 import { someCells } from "../engine/table-reader.ts";
 import { SpreadTable } from "../partitions/spread-table.ts";
@@ -23,8 +25,6 @@ import { describeKey } from "../table/key-column.ts";
 import type { PartitionFilter } from "../table/partition-layout.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { Overwritten } from "../transaction/write-watch.ts";
-import { batchOfProjected, emptyTable } from "../values/client-rows.ts";
-import { findRows } from "../values/rows-by-key.ts";
 import type { BatchAccess, WritingTransaction } from "./batch-access.ts";
 import { rowPolicy } from "./keyed-table.ts";
 
@@ -184,7 +184,7 @@ export class CellTable {
     const columns = keyNameOf(layout.definition.on);
     const complete = rows.map((cells) => schema.fields.map((_, position) => cells[position] ?? null));
     const keys = keysIn(batchOfProjected({ schema, rows: complete, sources: [] }), columns, name);
-    const found = findRows(value, [...new Set(keys.map((key) => key!))], columns, name);
+    const found = value.find(columns, [...new Set(keys.map((key) => key!))]);
     const positions = new Map(keysIn(found, columns, name).map((key, row) => [key, row]));
     return keys.map((key) =>
       positions.has(key) ? cellsOfRow(schema, found, positions.get(key)!) : undefined,

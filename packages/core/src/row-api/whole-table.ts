@@ -4,7 +4,7 @@
  */
 import type { RecordBatch, Schema } from "apache-arrow";
 import type { TableAccess } from "../access/table-access.ts";
-import { metadataOf, rowTypeOf } from "../access/table-metadata.ts";
+import { metadataOfBatch, rowTypeOf } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { Draft } from "../engine/draft.ts";
 import { HiddenRuns } from "../engine/hidden-runs.ts";
@@ -32,7 +32,7 @@ export function wholeTable(
   const policy = rowPolicy(DEFAULT_POLICY, options);
   const apply = <T>(batch: RecordBatch | undefined, method: (table: AnyTable) => T): T => {
     const source = new BatchSource(batch);
-    const used = type ?? rowTypeOf(name, metadataOf(batch), policy.keyColumn);
+    const used = type ?? rowTypeOf(name, batch && metadataOfBatch(batch), policy.keyColumn);
     const result = method(new KeyedTable(source, state, state.scope, name, used, policy));
     const draft = new Draft(name, batch, NEWEST, batch);
     if (source.buffer !== undefined) draft.change(source.buffer);

@@ -13,11 +13,11 @@ import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { TableView } from "../engine/table-view.ts";
 import { type CommittedTable, TableCommit } from "../engine/undo/table-history.ts";
-import { definitionOf, type PlainValue, type Value } from "../engine/value.ts";
+import { batchesOfContents, definitionOf, type PlainValue, type Value } from "../engine/value.ts";
 import { completeChanges } from "../engine/wide-columns.ts";
+import { appendedChunks } from "../table/chunked-value.ts";
 import { encodeDefinition } from "../table/definition.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { chunksAddedTo, chunksOf } from "../values/stored-value.ts";
 import type { CommittedValue } from "../watch/watcher.ts";
 import type { Mutation, RowsMutation } from "./storage.ts";
 
@@ -71,10 +71,14 @@ export class TableMutation implements RowsMutation {
 
 /** @param base the value from which `value` was computed */
 function plainMutation(key: string, base: Value | undefined, value: PlainValue): Mutation {
-  const added = base === undefined || base instanceof Table ? undefined : chunksAddedTo(base, value);
-  if (added === undefined) return { kind: "put", key, chunks: chunksOf(value) };
+  const added = base === undefined || base instanceof Table ? undefined : appendedChunks(base, value);
+  if (added === undefined) return { kind: "put", key, chunks: batchesOfContents(value) };
   // Even if no row is new, the storage must record the commit that wrote the key.
-  return { kind: "append", key, chunks: added.length > 0 ? added : [chunksOf(value)[0]!.slice(0, 0)] };
+  return {
+    kind: "append",
+    key,
+    chunks: added.length > 0 ? added : [batchesOfContents(value)[0]!.slice(0, 0)],
+  };
 }
 
 /** The dictionary values of the tables that have only grown since their last `put`. */

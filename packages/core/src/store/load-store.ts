@@ -5,12 +5,13 @@ import { declaredTable } from "../engine/draft.ts";
 import { rowsOfTable } from "../engine/restore-table.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
-import { batchOfValue, definitionOf, NEWEST, type PlainValue, type Value } from "../engine/value.ts";
+import { batchOfValue, definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { isKhonsuError, KhonsuError } from "../errors.ts";
 import { TransactionManager } from "../isolation/transaction-manager.ts";
-import { MemoryVersionStore, type VersionStore } from "../isolation/version-store.ts";
+import { MemoryVersionStore } from "../isolation/version-store.ts";
 import { inferredKey, isInferredKey } from "../row-codec/composite-key.ts";
 import type { StoredEntry } from "../storage/storage.ts";
+import { fromChunks } from "../table/chunked-value.ts";
 import { definitionOfKey } from "../table/definition.ts";
 import { storedDefinition } from "../table/stored-names.ts";
 import { resolveConflict } from "../transaction/conflict-resolution.ts";
@@ -22,7 +23,6 @@ import {
   mergePolicy,
 } from "../transaction/options.ts";
 import type { Manager } from "../transaction/transaction-state.ts";
-import { fromChunks } from "../values/stored-value.ts";
 import type { OpenOptions } from "./open-options.ts";
 
 /** The versions that a store starts with. */
@@ -41,7 +41,7 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
   mergePolicy(DEFAULT_POLICY, options);
   checkCount("watchHistoryCommits", options.watchHistoryCommits ?? 0);
   const { storage, onLoadProgress: onProgress } = options;
-  const store = (options.versionStore as VersionStore<Value> | undefined) ?? new MemoryVersionStore<Value>();
+  const store = options.versionStore ?? new MemoryVersionStore<Value>();
   const manager: Manager = new TransactionManager(store, resolveConflict, (value) =>
     value instanceof Table ? value.log : undefined,
   );
@@ -66,7 +66,7 @@ export async function loadStore(options: OpenOptions): Promise<LoadedStore> {
 function loadedValue(entry: StoredEntry): Value {
   const { key, table: stored, definition = stored?.definition } = entry;
   // A storage may have its own copy of apache-arrow (AV-4).
-  const plain = () => fromChunks(entry.chunks.map(ownBatch)) as PlainValue;
+  const plain = () => fromChunks(entry.chunks.map(ownBatch));
   if (stored === undefined && definition === undefined) return plain();
   const rows = stored === undefined ? RowStore.over(batchOfValue(plain(), NEWEST)) : rowsOfTable(stored);
   const table =

@@ -1,10 +1,11 @@
 /** The options of `Khonsu.open`. */
+
+import type { Value } from "../engine/value.ts";
 import type { IsolationLevel } from "../isolation/open-transactions.ts";
 import type { VersionStore } from "../isolation/version-store.ts";
 import type { Runtime } from "../runtime.ts";
 import type { LoadProgress, Storage } from "../storage/storage.ts";
 import type { ConflictResolution } from "../transaction/conflict-policy.ts";
-import type { StoredValue } from "../values/stored-value.ts";
 
 export interface OpenOptions {
   /** Where commits are stored. Default: none, so the store is in memory only. */
@@ -33,7 +34,7 @@ export interface OpenOptions {
   /** The clock, timers and random numbers. Default: those of the platform. */
   readonly runtime?: Runtime | undefined;
   /** Where the versions of keys are kept. Default: in memory. @internal */
-  readonly versionStore?: VersionStore<StoredValue> | undefined;
+  readonly versionStore?: VersionStore<Value> | undefined;
 }
 
 /** @internal */

@@ -3,7 +3,7 @@
  * the rollback. Each store's class extends it with reads, writes and the commit.
  */
 
-import { describeTable, metadataOf } from "../access/table-metadata.ts";
+import { describeTable, metadataOfBatch } from "../access/table-metadata.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { WriteSet } from "../isolation/write-set.ts";
 import { checkKey } from "../key.ts";
@@ -125,7 +125,7 @@ export abstract class TransactionHandle implements Disposable, AsyncDisposable {
    */
   describeTable(key: string): MaybePromise<TableDescription | undefined> {
     const read = (this as unknown as TransactionContext).read(key);
-    return andThen(read, (batch) => batch && describeTable(metadataOf(batch)!, batch.numRows));
+    return andThen(read, (batch) => batch && describeTable(metadataOfBatch(batch), batch.numRows));
   }
 
   get status(): TransactionStatus {

@@ -2,7 +2,7 @@
  * A value as a list of chunks with one schema, so that an append costs no more than its rows. A value is
  * immutable: an append creates a new one that shares the chunks of the old one, like a persistent list. Any
  * number of versions may exist at the same time. A value caches its combined batch. Once rows are merged in
- * by key, the value becomes a table of rows (`rows.ts`).
+ * by key, the value becomes a table.
  *
  * Two rules keep the list short after many appends:
  * - `FAN_OUT` chunks of similar size are merged into one (the logarithmic method of Bentley and Saxe 1980).
@@ -236,6 +236,20 @@ export function appendChunk(value: PlainValue, rows: RecordBatch, key: string): 
   const longer = chunked(value).append(rows, key);
   continueHistory(value, longer, longer.numRows, { changed: [] });
   return longer;
+}
+
+/** The rows of `chunks`, at least one, as one value. @internal */
+export function fromChunks(chunks: readonly RecordBatch[]): PlainValue {
+  if (chunks.length === 1) return chunks[0]!;
+  const [first, ...rest] = chunks;
+  if (first === undefined) throw new Error("Invariant: a value has at least one chunk");
+  // Each append would otherwise combine all rows before it.
+  if (hasDictionaries(first.schema)) {
+    for (const { schema } of rest) assertRowsFit(first.schema, schema, "");
+    const load = chunks.map((chunk, i) => sizeBoundsOf(chunk, chunks[i - 1])).reduce(addSizeBounds);
+    if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
+  }
+  return rest.reduce<PlainValue>((value, chunk) => appendChunk(value, chunk, ""), first);
 }
 
 /** See `ChunkedValue.chunksAddedTo`. */

@@ -40,3 +40,11 @@ export interface ChangedRowIds {
   /** All rows with this id or a higher one were added. */
   readonly addedFrom: number;
 }
+
+/** A row that was changed after its segment or chunk was written. @internal */
+export interface TableRow {
+  readonly place: number;
+  /** A batch of one row; undefined if the row was deleted. */
+  readonly row: RecordBatch | undefined;
+}
+

@@ -4,7 +4,7 @@
  * a list of steps, which savepoints share. The client of a cluster keeps its writes in the same list.
  */
 
-import type { RecordBatch } from "apache-arrow";
+import type { RecordBatch, Schema } from "apache-arrow";
 import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../engine/draft.ts";
 import { canChangeInPlace, type PendingRow, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
@@ -13,15 +13,28 @@ import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
+import { appendChunk, ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
 import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
-import { Rows } from "../values/rows.ts";
-import { appendRows, type StoredValue, toBatch } from "../values/stored-value.ts";
 import type { ConflictPolicy } from "./conflict-policy.ts";
 
+/** The rows of several upserts by one key, as a client of a cluster keeps them. */
+export interface CombinedUpserts {
+  readonly schema: Schema;
+  readonly numRows: number;
+  toBatch(): RecordBatch;
+}
+
+/** The earlier rows, with the later ones merged in by the key column. */
+export type CombineUpserts = (
+  earlier: AddedRows["rows"],
+  later: RecordBatch,
+  keyColumn: string,
+  key: string,
+) => AddedRows["rows"];
+
 export interface AddedRows {
-  /** Only upserts that were combined are a table. */
-  readonly rows: StoredValue;
+  readonly rows: PlainValue | CombinedUpserts;
   /** Undefined for an append. Otherwise no two of the rows have the same key. */
   readonly keyColumn: string | undefined;
   /** Whether the caller named no key column, so that the key of the table replaces `keyColumn` (TX-44). */
@@ -32,6 +45,10 @@ export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange }
 
 export function isAddition(step: MergeStep | undefined): step is AddedRows {
   return step !== undefined && !(step instanceof RowBuffer) && "rows" in step;
+}
+
+export function batchOfAdded({ rows }: AddedRows): RecordBatch {
+  return "data" in rows ? rows : rows.toBatch();
 }
 
 type Resolving = Pick<ConflictPolicy, "onConflict">;
@@ -63,10 +80,6 @@ type KeptResults = Record<"latest" | "recomputed", MergeOperation[]>;
 
 const KEPT_RESULTS_MAX = { latest: 8, recomputed: 3 };
 
-/** Each value has one counterpart, so that results stay cached and indexes are built once. */
-const tables = new WeakMap<Rows, Table>();
-const views = new WeakMap<Table, Rows>();
-
 export class MergeOperation {
   readonly kind = "merge";
   readonly step: MergeStep;
@@ -82,7 +95,7 @@ export class MergeOperation {
   readonly isDefinitionOnly: boolean;
   /** Whether a step may replace or delete committed rows. */
   readonly replacesRows: boolean;
-  readonly #key: string;
+  readonly key: string;
   /** The steps up to the last change of the definition. */
   readonly #lastDefinition: MergeOperation | undefined;
   readonly #hadInserts: boolean;
@@ -94,7 +107,7 @@ export class MergeOperation {
   #kept: KeptResults | undefined = undefined;
 
   constructor(key: string, step: MergeStep, previous?: MergeOperation) {
-    this.#key = key;
+    this.key = key;
     this.step = step;
     this.previous = previous;
     this.#first = previous === undefined ? this : previous.#first;
@@ -112,8 +125,8 @@ export class MergeOperation {
    * cost no more than their rows.
    *
    * @param isDeclared whether the table is declared, so that rows may lack columns
-   * @param joinsUpserts whether upserts by one key are combined too, for a caller that lacks the table which
-   *   would turn them into changes of rows
+   * @param combine combines upserts by one key too, for a caller that lacks the table which would turn them
+   *   into changes of rows
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH` if the rows do not fit the earlier ones
    */
   static adding(
@@ -121,17 +134,21 @@ export class MergeOperation {
     previous: MergeOperation | undefined,
     added: AddedRows & { readonly rows: RecordBatch },
     isDeclared: boolean,
-    joinsUpserts = false,
+    combine?: CombineUpserts,
   ): MergeOperation {
     const { rows, keyColumn, isDefaultKey } = added;
     const last = previous?.step;
     const isJoined =
       isAddition(last) &&
-      (joinsUpserts || keyColumn === undefined) &&
+      (combine !== undefined || keyColumn === undefined) &&
       (last.isDefaultKey === true ? isDefaultKey : last.keyColumn === keyColumn) &&
       !isOwnStep(last.rows.schema, rows.schema, isDeclared);
     if (!isJoined) return Object.assign(new MergeOperation(key, added, previous), { added });
-    const both = { ...last, rows: appendRows(last.rows, rows, keyColumn, key), keyColumn };
+    const joined =
+      keyColumn === undefined
+        ? appendChunk(last.rows as PlainValue, rows, key)
+        : combine!(last.rows, rows, keyColumn, key);
+    const both = { ...last, rows: joined, keyColumn };
     return Object.assign(new MergeOperation(key, both, previous!.previous), { added });
   }
 
@@ -182,13 +199,13 @@ export class MergeOperation {
       pending.push(known.step);
     }
     if (known === this) return this.#result!.value;
-    const draft = new Draft(this.#key, base, snapshot, known === undefined ? base : known.#result!.value);
+    const draft = new Draft(this.key, base, snapshot, known === undefined ? base : known.#result!.value);
     for (const step of pending.reverse()) {
       if (step instanceof RowBuffer) draft.change(step);
       else if ("change" in step) draft.define(step.change);
       else
         draft.add(
-          step.rows instanceof Rows ? step.rows.toBatch() : step.rows,
+          step.rows instanceof ChunkedValue ? step.rows : batchOfAdded(step),
           keyColumnOver(step, draft.value),
         );
     }
@@ -197,18 +214,6 @@ export class MergeOperation {
     this.isEvaluated = true;
     if (this.previous !== undefined) this.#keepResult();
     return draft.value;
-  }
-
-  /** Like `resultOver`, for the immutable values of a cluster. */
-  storedResultOver(base: StoredValue | undefined): StoredValue | undefined {
-    if (base instanceof Rows && !tables.has(base))
-      tables.set(base, new Table(this.#key, base.store().copy(), base.keyColumn, base.declaration));
-    const value = base instanceof Rows ? tables.get(base) : base;
-    const result = this.resultOver(value, NEWEST);
-    if (result === value) return base;
-    if (!(result instanceof Table)) return result;
-    if (!views.has(result)) views.set(result, Rows.of(result));
-    return views.get(result);
   }
 
   /** Like `resultOver`, up to the last change of the definition. New indexes are not built. */
@@ -220,7 +225,7 @@ export class MergeOperation {
     const { base } = outcome;
     if (definitionOf(base) === undefined) {
       const first = this.steps.find((step) => "change" in step || step.keyColumn !== undefined);
-      if (first !== undefined && !("change" in first)) refuseLostKey(this.#key, first.keyColumn!);
+      if (first !== undefined && !("change" in first)) refuseLostKey(this.key, first.keyColumn!);
     }
     const buffer =
       base instanceof Table ? this.#withoutMetDefinition(base).asRowsOf(base, NEWEST) : undefined;
@@ -248,7 +253,7 @@ export class MergeOperation {
       !canChangeInPlace(table, step.keyColumn ?? table.keyColumn, numRows)
     )
       return undefined;
-    const batch = toBatch(step.rows);
+    const batch = batchOfAdded(step);
     if (
       step.keyColumn === undefined &&
       isInferredKey(table.keyColumn) &&
@@ -263,7 +268,7 @@ export class MergeOperation {
     const { previous, step } = this;
     const isMet =
       step instanceof RowBuffer && previous?.isDefinitionOnly && previous.resultOver(table, NEWEST) === table;
-    return isMet ? new MergeOperation(this.#key, step) : this;
+    return isMet ? new MergeOperation(this.key, step) : this;
   }
 
   /** Each result may be a table with its own indexes. That of a definition is read again and again. */
@@ -334,10 +339,10 @@ export function refuseLostKey(table: string, keyColumn: string): void {
  * @throws KhonsuError as `checkUniqueKeys`
  */
 function keyColumnOver(step: AddedRows, value: Value | undefined): string | undefined {
-  const { rows, keyColumn, isDefaultKey } = step;
+  const { keyColumn, isDefaultKey } = step;
   if (isDefaultKey !== true || !(value instanceof Table)) return keyColumn;
   const own = ownKeyOf(value) ?? keyColumn!;
-  if (own !== keyColumn) checkUniqueKeys(toBatch(rows), own, value.name, value.definition !== undefined);
+  if (own !== keyColumn) checkUniqueKeys(batchOfAdded(step), own, value.name, value.definition !== undefined);
   return own;
 }
 

@@ -6,9 +6,9 @@
 
 import { firstFailing } from "../engine/indexes/entry-list.ts";
 import type { IndexLayout } from "../engine/indexes/index-layout.ts";
-import type { Revision } from "../engine/revision.ts";
 import { type IndexRange, isBefore, isInRange } from "../table/index-range.ts";
 import { comparePrefixes, type SortValue } from "../table/sort-value.ts";
+import type { Revision } from "./revision.ts";
 
 /** Sorting costs about as much as this many scans. */
 const SCANS_MAX = 8;

@@ -8,25 +8,17 @@ import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import { integerKey, type KeyValue } from "../arrow/key-value.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { nullColumn } from "../arrow/null-column.ts";
-import { doRowsFit } from "../arrow/schema.ts";
+import { areInterchangeable } from "../arrow/schema.ts";
 import type { Cell, CellRow } from "../cells/cell.ts";
 import { cellTypeOf } from "../cells/cell-types.ts";
 import { writtenColumnsOf } from "../engine/draft.ts";
+import { emptyTable } from "../engine/empty-table.ts";
+import type { ProjectedRows } from "../engine/projected-rows.ts";
 import { convertRows, type PendingRow, RowBuffer, type Savepoints } from "../engine/row-buffer.ts";
-import { RowStore } from "../engine/rows/row-store.ts";
-import { Table } from "../engine/table.ts";
-import { columnsOfKey, isSameKeyName, keyNameOf, splitKey } from "../row-codec/composite-key.ts";
-import type { TableDefinition } from "../table/definition.ts";
+import type { Table } from "../engine/table.ts";
+import { columnsOfKey, splitKey } from "../row-codec/composite-key.ts";
 import { type KeyColumns, positionsOf } from "../table/key-column.ts";
 import { planTableChange } from "../table/table-change.ts";
-
-/** Some columns of some rows. @internal */
-export interface ProjectedRows {
-  readonly schema: Schema;
-  readonly rows: readonly CellRow[];
-  /** The batches that rows came from, with the same columns (AV-24). */
-  readonly sources: readonly RecordBatch[];
-}
 
 /** @internal */
 export class ClientRows extends RowBuffer {
@@ -149,11 +141,6 @@ function widened({ name, schema, keyColumn }: Table, fields: Iterable<Field>): S
   return wide;
 }
 
-/** Whether rows with these columns can be taken for each other. @internal */
-export function areInterchangeable(a: Schema, b: Schema): boolean {
-  return a === b || (doRowsFit(a, b) && doRowsFit(b, a));
-}
-
 const unionsOf = memoize((table: Table) => memoize((other: Schema) => ({ schema: unionOf(table, other) })));
 
 /** A column is required only if both sides require it. Undefined if one has two types. */
@@ -170,14 +157,6 @@ function unionOf(table: Table, other: Schema): Schema | undefined {
   return fields.every((field, i) => field === schema.fields[i]) ? schema : new Schema(fields);
 }
 
-/** @internal */
-export function batchOfProjected({ schema, rows, sources }: ProjectedRows): RecordBatch {
-  const store = new RowStore({ schema, metadata: new Map() });
-  if (store.ordered === undefined) return store.batchOfRows(rows);
-  // Ordered dictionaries have the values of the sources first, and then the others by their arrival (AV-24).
-  return store.batchOfRows(rows, store.orderedWith([...sources, store.batchOfCells(rows)]));
-}
-
 const projectionsOf = memoize((_: Schema) => new Map<string, Schema>());
 
 function projectionOf(schema: Schema, positions: readonly number[]): Schema {
@@ -185,46 +164,6 @@ function projectionOf(schema: Schema, positions: readonly number[]): Schema {
   const name = positions.join();
   if (!known.has(name)) known.set(name, new Schema(positions.map((position) => schema.fields[position]!)));
   return known.get(name)!;
-}
-
-const EMPTY_TABLES_MAX = 16;
-/** A program may use one row type for any number of keys. */
-const TABLE_NAMES_MAX = 1024;
-/** Further names are kept only briefly. Collecting a table that has grown old costs more than making it. */
-const RECENT_NAMES_MAX = 32;
-type TablesByName = Map<string, readonly Table[]>;
-const emptyTablesOf = memoize(
-  (_: Schema): Record<"first" | "recent", TablesByName> => ({ first: new Map(), recent: new Map() }),
-);
-/** Shared, because making it takes time for each column. */
-const noRowsOf = memoize((schema: Schema) => new RowStore({ schema, metadata: new Map() }));
-
-/**
- * A table without rows, which nobody changes. It is kept, because row types are bound to it.
- *
- * @internal
- * @param name each has its own table, since errors and watches take the name from it later
- * @param definition is ignored if it has another key
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_UNSUPPORTED_TYPE`
- */
-export function emptyTable(
-  name: string,
-  schema: Schema,
-  definition: TableDefinition | undefined,
-  keyColumn: string,
-): Table {
-  const kept = emptyTablesOf(schema);
-  const known = kept.first.get(name) ?? kept.recent.get(name) ?? [];
-  let table = known.find((each) => each.definition === definition && each.keyColumn === keyColumn);
-  if (table === undefined) {
-    if (definition !== undefined && !isSameKeyName(keyNameOf(definition.key), keyColumn))
-      return emptyTable(name, schema, undefined, keyColumn);
-    table = new Table(name, noRowsOf(schema), keyColumn, definition);
-    if (kept.recent.size === RECENT_NAMES_MAX) kept.recent = new Map();
-    const byName = kept.first.size < TABLE_NAMES_MAX || kept.first.has(name) ? kept.first : kept.recent;
-    byName.set(name, [table, ...known].slice(0, EMPTY_TABLES_MAX));
-  }
-  return table;
 }
 
 /** The cells of the key columns of a row with this key. */

@@ -23,7 +23,8 @@ import { pooledCopy } from "../ipc/pooled-bytes.ts";
 import { keyColumnIndex, positionsOf } from "../table/key-column.ts";
 import { flatRules, nestedRules, nestedSchemaOf, type RowRules } from "./record-rules.ts";
 import { expandSchema, shortenSchema } from "./short-schema.ts";
-import { fromChunks, toBatch } from "./stored-value.ts";
+import { fromChunks } from "../table/chunked-value.ts";
+import { toBatch } from "./stored-value.ts";
 
 /** "KREC". No Arrow stream begins like that. */
 const MARK = Uint8Array.of(0x4b, 0x52, 0x45, 0x43);

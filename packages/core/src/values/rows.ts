@@ -24,7 +24,6 @@ import { hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
 import { preparingCopies } from "../engine/indexes/array-copies.ts";
 import { adoptingIndexes } from "../engine/prebuilt-indexes.ts";
 import { countRows, selectRows } from "../engine/range-scan.ts";
-import { Revision } from "../engine/revision.ts";
 import { PendingRow, type RowBuffer, resolveChanges } from "../engine/row-buffer.ts";
 import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { ROW_IDS_MAX, RowStore } from "../engine/rows/row-store.ts";
@@ -46,6 +45,7 @@ import { finish, type Steps } from "../table/steps.ts";
 import type { TablePlan } from "../table/table-change.ts";
 import type { ChangePart } from "./change-part.ts";
 import { changedEntries } from "./changed-entries.ts";
+import { Revision } from "./revision.ts";
 
 /** New rows with this many bytes go into a copy of the table, because an undo log keeps them in the heap. */
 const UNLOGGED_BYTES_MIN = 2 ** 20;

@@ -7,12 +7,12 @@ import { withUsedValues } from "../arrow/concat.ts";
 import { rangesOfSize } from "../arrow/logical-size.ts";
 import { measureSize } from "../engine/capacity.ts";
 import { restoreRows } from "../engine/restore-table.ts";
-import { Revision, type UndoSince } from "../engine/revision.ts";
 import { CHUNK_BITS } from "../engine/rows/chunk.ts";
 import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import type { UndoPiece } from "../engine/undo/packed-undo.ts";
 import { decodeDefinition } from "../table/definition.ts";
+import { Revision, type UndoSince } from "./revision.ts";
 import { Rows } from "./rows.ts";
 
 /** Rows with ascending ids. @internal */

@@ -11,15 +11,8 @@ import {
 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { encodeBatches } from "../values.ts";
-import {
-  appendRows,
-  chunksOf,
-  combiningForTable,
-  fromChunks,
-  type StoredValue,
-  tableOver,
-  toBatch,
-} from "./stored-value.ts";
+import { fromChunks } from "../table/chunked-value.ts";
+import { appendRows, chunksOf, combiningForTable, type StoredValue, tableOver, toBatch } from "./stored-value.ts";
 
 const rowOf = (id: number) => ({
   id,

@@ -5,15 +5,15 @@
  */
 
 import { type RecordBatch, Table } from "apache-arrow";
-import { concatWidening, gatherRows, narrowed, withUsedValues } from "../arrow/concat.ts";
+import { gatherRows, withUsedValues } from "../arrow/concat.ts";
 import { hasDictionaries } from "../arrow/dictionaries/index-types.ts";
 import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { retypeBatch } from "../arrow/retype.ts";
-import { assertRowsFit, assertSchemaFits } from "../arrow/schema.ts";
+import { assertSchemaFits } from "../arrow/schema.ts";
 import { assertUnique } from "../engine/batch-keys.ts";
 import { CHUNK_ROWS } from "../engine/rows/chunk.ts";
 import { keyNameAfter } from "../row-codec/composite-key.ts";
-import { addSizeBounds, fits, fitsOffsets, type SizeBounds, sizeBoundsOf } from "../table/capacity.ts";
+import { addSizeBounds, fitsOffsets, type SizeBounds, sizeBoundsOf } from "../table/capacity.ts";
 import { appendChunk, appendedChunks, ChunkedValue } from "../table/chunked-value.ts";
 import { type KeyColumns, keyColumnIndex } from "../table/key-column.ts";
 import { finish, type Steps } from "../table/steps.ts";
@@ -185,20 +185,6 @@ export function keyColumns(
   const column = keyColumnIndex(value.schema, keyColumn, key);
   if (rows.schema !== value.schema) keyColumnIndex(rows.schema, keyColumn, key);
   return column;
-}
-
-/** The rows of `chunks`, at least one, as one value. @internal */
-export function fromChunks(chunks: readonly RecordBatch[]): StoredValue {
-  if (chunks.length === 1) return chunks[0]!;
-  const [first, ...rest] = chunks;
-  if (first === undefined) throw new Error("Invariant: a value has at least one chunk");
-  // Each append would otherwise combine all rows before it.
-  if (hasDictionaries(first.schema)) {
-    for (const { schema } of rest) assertRowsFit(first.schema, schema, "");
-    const load = chunks.map((chunk, i) => sizeBoundsOf(chunk, chunks[i - 1])).reduce(addSizeBounds);
-    if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
-  }
-  return rest.reduce<StoredValue>((value, chunk) => appendRows(value, chunk, undefined, ""), first);
 }
 
 /**

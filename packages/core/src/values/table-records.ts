@@ -6,7 +6,7 @@ import { Table } from "../engine/table.ts";
 import { KhonsuError } from "../errors.ts";
 import { plainKeyName } from "../row-codec/composite-key.ts";
 import { decodeDefinition } from "../table/definition.ts";
-import type { TableChunk } from "../table/row-table.ts";
+import type { TableChunk, TableRow } from "../table/row-table.ts";
 import { Rows } from "./rows.ts";
 
 /** Rows with consecutive ids. @internal */
@@ -14,13 +14,6 @@ export interface TableSegment {
   /** The id of the first row. */
   readonly first: number;
   readonly rows: RecordBatch;
-}
-
-/** A row that was changed after its segment or chunk was written. @internal */
-export interface TableRow {
-  readonly place: number;
-  /** A batch of one row; undefined if the row was deleted. */
-  readonly row: RecordBatch | undefined;
 }
 
 /** @internal */

@@ -5,6 +5,7 @@
  */
 
 import type { RecordBatch } from "apache-arrow";
+import type { TableMetadata } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { withUsedValues } from "../arrow/concat.ts";
 import { declaredSchema, hasDictionaries } from "../arrow/dictionaries/index-types.ts";
@@ -14,6 +15,7 @@ import { checkIndexes } from "../engine/draft.ts";
 import { sqlDefaultColumn } from "../engine/sql-defaults.ts";
 import { isKhonsuError } from "../errors.ts";
 import { isInferredKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { fromChunks } from "../table/chunked-value.ts";
 import { conformBatch, type Replaced } from "../table/conform.ts";
 import { assertKeyedBy, definitionOfKey, type TableDefinition } from "../table/definition.ts";
 import { keyColumnIndex } from "../table/key-column.ts";
@@ -22,7 +24,6 @@ import { Rows } from "./rows.ts";
 import {
   appendRows,
   chunksOf,
-  fromChunks,
   keyColumns,
   type StoredValue,
   tableBy,
@@ -33,6 +34,12 @@ import {
 /** Undefined unless the value is a declared table. @internal */
 export function definitionOf(value: StoredValue | undefined): TableDefinition | undefined {
   return value instanceof Rows ? value.declaration : undefined;
+}
+
+/** @internal */
+export function metadataOf(value: StoredValue | undefined): TableMetadata | undefined {
+  const keyColumn = value instanceof Rows ? value.keyColumn : undefined;
+  return value && { schema: value.schema, definition: definitionOf(value), keyColumn };
 }
 
 /**

@@ -8,13 +8,13 @@ import type { RecordBatch } from "apache-arrow";
 import { TableView } from "../engine/table-view.ts";
 import { TableCommit } from "../engine/undo/table-history.ts";
 import type { PlainValue } from "../engine/value.ts";
+import { batchOfContents } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import { type KeySelection, refuseUnknownBounds, toRange } from "../key.ts";
 import { isPartitionKey } from "../partition-key.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
-import { toBatch } from "../values/stored-value.ts";
 import { type ChangedPart, changedPartOf, isWatched, withoutReplaced } from "./watched-keys.ts";
 
 /** A value as of its commit. */
@@ -139,7 +139,7 @@ class KeyChange implements Change {
   get batch(): RecordBatch | undefined {
     const value = this.#value;
     this.#batch ??=
-      value instanceof TableCommit ? new TableView(value).rows().toBatch() : value && toBatch(value);
+      value instanceof TableCommit ? new TableView(value).rows().toBatch() : value && batchOfContents(value);
     return this.#batch;
   }
 

@@ -18,7 +18,7 @@ import {
   ownKeyOf,
   plainKeyName,
   type Steps,
-  tableBy,
+  indexingKeys,
 } from "@khonsu/core/tables";
 import {
   concatWidening,
@@ -205,8 +205,7 @@ export class TableWriter {
     const keyColumn = metadata.keyColumn ?? this.#inferredKey();
     if (keyColumn === undefined) return undefined;
     try {
-      const table = tableBy(fromChunks([...batches]), keyColumn, this.#key);
-      if (!table.hasKeyIndex) yield* table.indexingKeys(this.#key);
+      yield* indexingKeys(fromChunks(batches), keyColumn, this.#key);
       return batches.some((batch) => batch.getChild(plainKeyName(keyColumn))!.nullCount > 0)
         ? undefined
         : keyColumn;

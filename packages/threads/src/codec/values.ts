@@ -1,13 +1,14 @@
 /** Writes and reads the whole value of a key. A table keeps its key, definition and row ids (TH-13). */
 import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/internal";
 import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
-import { chunksOf, fromChunks } from "@khonsu/core/values";
+import { batchesOfContents } from "@khonsu/core/tables";
+import { fromChunks } from "@khonsu/core/values";
 import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";
 
 export function writeValue(writer: Writer, value: Value): void {
   if (!(value instanceof Table)) {
-    writeBatches(writer, chunksOf(value));
+    writeBatches(writer, batchesOfContents(value));
     return;
   }
   const { rows, keyColumn, definition } = value;

@@ -1,4 +1,5 @@
 /** The appends and upserts of a transaction on a cluster, and the key column that each goes by (TX-44). */
+
 import { isKhonsuError, type MaybePromise } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
@@ -11,6 +12,7 @@ import {
 import {
   checkUniqueKeys,
   columnsOfKey,
+  combineUpserts,
   doRowsFit,
   inferredKey,
   mergeRows,
@@ -113,7 +115,7 @@ export function addRows(
     }
   }
   const added = { rows: batch, keyColumn, isDefaultKey };
-  state.setWrite(key, MergeOperation.adding(key, mergeOf(former), added, isDeclared, true), policy);
+  state.setWrite(key, MergeOperation.adding(key, mergeOf(former), added, isDeclared, combineUpserts), policy);
 }
 
 /** Makes the checks of the embedded store, in its order, so that a refusal has the same code. */

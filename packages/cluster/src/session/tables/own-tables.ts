@@ -1,4 +1,5 @@
 import { MergeOperation, rowsOfBatch, type Table } from "@khonsu/core/internal";
+import { valueOfAdded } from "@khonsu/core/tables";
 import {
   applyTableChange,
   ClientRows,
@@ -58,7 +59,7 @@ export function writeToContinue(state: ClusterState, key: string, { keyColumn }:
     upsert!.rows.numRows === 0
   )
     return ownIntent(state, key);
-  const batch = toBatch(upsert!.rows);
+  const batch = toBatch(valueOfAdded(upsert!));
   const buffer = new ClientRows(emptyTable(key, batch.schema, undefined, keyColumn), keyColumn);
   const { rows, source } = rowsOfBatch(buffer.table, batch, { onConflict: "ignore" });
   buffer.fill(rows);

@@ -1,4 +1,5 @@
 /** What `BatchTable` needs from a transaction on a cluster beyond its `TableStore`. */
+
 import {
   appendedDifference,
   type BatchAccess,
@@ -9,6 +10,7 @@ import {
   writtenKeys,
 } from "@khonsu/core/tables";
 import type { KeyValue, Rows } from "@khonsu/core/values";
+import { findRows } from "@khonsu/core/values";
 import type { ClusterState } from "../cluster-state.ts";
 import { describingKey, metadataOfTable } from "../partitions/table-metadata.ts";
 import { valueOfTable } from "../partitions/table-values.ts";
@@ -29,7 +31,12 @@ export function shardBatches(state: ClusterState, scope: number, key: string): B
     noteMetadataRead: () => {
       if (state.status === "open") state.tables.noteDefinitionRead(describingKey(state, key));
     },
-    readValue: (isLookup) => operations.read(() => valueOfTable(state, key, isLookup)),
+    readValue: async (isLookup) => {
+      const value = await operations.read(() => valueOfTable(state, key, isLookup));
+      return (
+        value && { schema: value.schema, find: (keyColumn, keys) => findRows(value, keys, keyColumn, key) }
+      );
+    },
     verify: () =>
       operations.read(async () => {
         for (const value of await Promise.all(keysOf().map((each) => state.value(each, true))))

@@ -1,15 +1,24 @@
 /** What `BatchTable` needs from an embedded transaction beyond its `TableStore`. */
+import type { RecordBatch } from "apache-arrow";
 import { appendedDifference, writtenDifference, writtenKeys } from "../../access/own-difference.ts";
+import { differenceSince, type TableVersion } from "../../engine/seen-versions.ts";
 import { Table } from "../../engine/table.ts";
 import { differenceAfter, positionsOfRows, type TableDifference } from "../../engine/table-difference.ts";
-import { batchesOfContents, batchOfContents, contentsOf, type Value } from "../../engine/value.ts";
-import type { BatchAccess, FindRows } from "../../row-api/batch-access.ts";
+import { cellsOf } from "../../engine/table-reader.ts";
+import {
+  batchesOfContents,
+  batchOfContents,
+  contentsOf,
+  NEWEST,
+  tableBy,
+  type Value,
+} from "../../engine/value.ts";
+import type { BatchAccess, FindRows, WholeTable } from "../../row-api/batch-access.ts";
 import { continueHistory } from "../../table/change-history.ts";
 import type { MergeOperation } from "../../transaction/merge-operation.ts";
 import { noteDependency, readCommitted, readContents, timestampOf } from "../../transaction/reads.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { startOf, stepsOf } from "../../transaction/writes.ts";
-import { differenceSince, type TableVersion } from "../../values/table-difference.ts";
 import { ownLayout, readRows } from "./embedded-partitions.ts";
 
 import { readMetadata } from "./embedded-tables.ts";
@@ -25,7 +34,7 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     },
     readValue: (isLookup) => {
       const contents = readRows(state, scope, name, isLookup);
-      return contents && batchOfContents(contents);
+      return contents && wholeTable(batchOfContents(contents), name);
     },
     verify: () => void readRows(state, scope, name, true),
     changesSince: (since, find) => changesSince(state, scope, name, since, find),
@@ -40,6 +49,20 @@ export function embeddedBatches(state: TransactionState, scope: number, name: st
     modify: (start) => {
       state.checkWritable(scope);
       return start();
+    },
+  };
+}
+
+function wholeTable(batch: RecordBatch, name: string): WholeTable {
+  return {
+    schema: batch.schema,
+    find: (keyColumn, keys) => {
+      const table = tableBy(batch, keyColumn, name, NEWEST);
+      const found = keys.map((key) => table.rowAt(key, NEWEST)).filter((row) => row !== undefined);
+      return table.rows.batchOfRows(
+        found.map((row) => cellsOf(table, row)),
+        table.rows.ordered,
+      );
     },
   };
 }

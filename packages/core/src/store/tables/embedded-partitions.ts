@@ -4,7 +4,6 @@ import { batchesOfContents, type Contents, definitionOf } from "../../engine/val
 import { keysToRead } from "../../partitions/partition-keys.ts";
 import { joinPartitions } from "../../partitions/partitioned-values.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
-import type { PlainValue } from "../../table/chunked-value.ts";
 import { layoutOf, missingPartition, type PartitionLayout } from "../../table/partition-layout.ts";
 import { definingValue, readContents } from "../../transaction/reads.ts";
 import type { TransactionState } from "../../transaction/transaction-state.ts";
@@ -60,5 +59,5 @@ export function withPartitionRows(
     if (part === undefined) throw missingPartition(layout, key);
     return part;
   });
-  return parts.length === 1 ? parts[0]! : (joinPartitions(parts.flatMap(batchesOfContents)) as PlainValue);
+  return parts.length === 1 ? parts[0]! : joinPartitions(parts.flatMap(batchesOfContents));
 }

@@ -13,19 +13,19 @@
  * records, which return to the log if an old revision is read.
  */
 import type { KeyValue } from "../arrow/key-value.ts";
+import type { ChangeRecord } from "../engine/change-record.ts";
+import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "../engine/hidden-runs.ts";
+import { firstFailing } from "../engine/indexes/entry-list.ts";
+import { TableWrite } from "../engine/row-buffer.ts";
+import type { RowStore } from "../engine/rows/row-store.ts";
+import { Table } from "../engine/table.ts";
+import type { TableReader } from "../engine/table-reader.ts";
+import { PackedUndo, piecesOf, type UndoPiece } from "../engine/undo/packed-undo.ts";
+import { UndoLog } from "../engine/undo/undo-log.ts";
+import { UndoRecord } from "../engine/undo/undo-record.ts";
 import type { OrderedValues } from "../table/ordered-values.ts";
 import { finish, type Steps } from "../table/steps.ts";
-import type { ChangeRecord } from "./change-record.ts";
-import { type HiddenRuns, hiddenRunsIn, type RunsByIndex } from "./hidden-runs.ts";
-import { firstFailing } from "./indexes/entry-list.ts";
 import { Chain } from "./revision-chain.ts";
-import { TableWrite } from "./row-buffer.ts";
-import type { RowStore } from "./rows/row-store.ts";
-import { Table } from "./table.ts";
-import type { TableReader } from "./table-reader.ts";
-import { PackedUndo, piecesOf, type UndoPiece } from "./undo/packed-undo.ts";
-import { UndoLog } from "./undo/undo-log.ts";
-import { UndoRecord } from "./undo/undo-record.ts";
 
 const NO_RECORDS: readonly UndoRecord[] = [];
 /** Fewer records take less memory than a buffer. */

@@ -1,10 +1,10 @@
 /** A table, and what its revisions share: which changes its undo log has, and when the table is copied. */
-import type { ChangeRecord } from "./change-record.ts";
-import type { Table } from "./table.ts";
-import { ChainWeight } from "./undo/chain-weight.ts";
-import { RecordPacker } from "./undo/packed-records.ts";
-import type { LogOwner, UndoLog } from "./undo/undo-log.ts";
-import type { UndoRecord } from "./undo/undo-record.ts";
+import type { ChangeRecord } from "../engine/change-record.ts";
+import type { Table } from "../engine/table.ts";
+import { ChainWeight } from "../engine/undo/chain-weight.ts";
+import { RecordPacker } from "../engine/undo/packed-records.ts";
+import type { LogOwner, UndoLog } from "../engine/undo/undo-log.ts";
+import type { UndoRecord } from "../engine/undo/undo-record.ts";
 
 /** Few transactions overlap more changes than these, and older records would survive young collections. */
 const LOGGED_RECORDS_MIN = 512;

@@ -1,7 +1,7 @@
 /** The empty tables of a client, whose names appear in errors and identify the rows of a buffer. */
 import { Field, Int32, Schema } from "apache-arrow";
 import { expect, test } from "vitest";
-import { emptyTable } from "./client-rows.ts";
+import { emptyTable } from "./empty-table.ts";
 
 test("tables with the same columns keep their own names", () => {
   const schema = new Schema([new Field("id", new Int32())]);

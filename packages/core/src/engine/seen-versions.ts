@@ -1,11 +1,14 @@
-/** The rows in which a version of a table differs from an earlier one, for a reader that keeps a copy. */
+/**
+ * The rows in which an immutable value differs from a version that a reader has seen and keeps a copy of. A
+ * table that changes in place has its history instead (`table-difference.ts`).
+ */
 import type { RecordBatch, Schema } from "apache-arrow";
 import { concatWidening, withUsedValues } from "../arrow/concat.ts";
 import { memoize } from "../arrow/memoize.ts";
-import { differenceOfRows, isWorthSending, type TableDifference } from "../engine/table-difference.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
-import { Rows } from "./rows.ts";
-import { chunksOf, type StoredValue } from "./stored-value.ts";
+import type { RowStore } from "./rows/row-store.ts";
+import { differenceOfRows, isWorthSending, type TableDifference } from "./table-difference.ts";
+import { batchesOfContents, type PlainValue } from "./value.ts";
 
 /** A transaction's view of a table, without its rows. */
 export interface TableVersion {
@@ -20,6 +23,14 @@ export interface TableVersion {
   committed(): Promise<readonly RecordBatch[] | undefined>;
 }
 
+/** An immutable table whose rows have ids, as a shard has it. */
+interface RowsWithIds {
+  readonly numRows: number;
+  /** The number of row ids that were given out. */
+  readonly places: number;
+  store(): RowStore;
+}
+
 let stores = 0;
 const numberOf = memoize((_store: object) => ++stores);
 
@@ -32,19 +43,23 @@ const numberOf = memoize((_store: object) => ++stores);
 export function differenceSince(
   store: object,
   key: string,
-  value: StoredValue,
+  value: PlainValue | RowsWithIds,
   version: number | undefined,
   since: number | undefined,
 ): TableDifference | undefined {
   const labelOf = (each: number) => `${numberOf(store)} ${each} ${key}`;
-  const last = stepOf(value, value instanceof Rows ? value.places : value.numRows);
+  const last = stepOf(value, "places" in value ? value.places : value.numRows);
   const isOutdated = since !== undefined && since !== version;
   const difference = isOutdated ? differenceOf(value, last, labelOf(since)) : undefined;
   if (version !== undefined) last.label = labelOf(version);
   return difference;
 }
 
-function differenceOf(value: StoredValue, last: Step, label: string): TableDifference | undefined {
+function differenceOf(
+  value: PlainValue | RowsWithIds,
+  last: Step,
+  label: string,
+): TableDifference | undefined {
   const changed = new Set<number>();
   let first: Step | undefined = last;
   for (; first !== undefined && first.label !== label; first = first.before)
@@ -52,12 +67,12 @@ function differenceOf(value: StoredValue, last: Step, label: string): TableDiffe
   if (first === undefined) return undefined;
   const end = first.nextRowId;
   if (!isWorthSending(changed.size + last.nextRowId - end, value.numRows)) return undefined;
-  if (!(value instanceof Rows)) return { updated: [], deleted: [], rows: rowsFrom(value, end) };
+  if (!("places" in value)) return { updated: [], deleted: [], rows: rowsFrom(value, end) };
   return differenceOfRows(value.store(), changed, end);
 }
 
-function rowsFrom(value: StoredValue, position: number): RecordBatch {
-  const chunks = chunksOf(value);
+function rowsFrom(value: PlainValue, position: number): RecordBatch {
+  const chunks = batchesOfContents(value);
   const parts: RecordBatch[] = [];
   let start = 0;
   for (const chunk of chunks) {
