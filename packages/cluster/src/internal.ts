@@ -90,6 +90,9 @@ export {
   type Write,
 } from "./shard/index.ts";
 export { backoff, EarliestTimer, HybridClock, pause, untilBeat } from "./time/index.ts";
+export type { Rows } from "./values/rows.ts";
+export { toBatch } from "./values/stored-value.ts";
+export { applyTableChange, definitionOf } from "./values/table-writes.ts";
 export { decodeCheckpoint, encodeCheckpoint } from "./wire/checkpoint-codec.ts";
 export { decodeCommand, encodeCommand } from "./wire/command-codec.ts";
 export {

@@ -4,9 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import { brotliDecompressSync } from "node:zlib";
-import { toBatch } from "@khonsu/core/values";
 import { expect, test } from "vitest";
 import { decodeCommand, ShardStateMachine } from "../src/internal.ts";
+import { toBatch } from "../src/values/stored-value.ts";
 import { verdictOf } from "./table-log.ts";
 
 interface ReleasedLog {

@@ -5,7 +5,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
 import type { ShardStatus } from "../src/index.ts";
 import {
@@ -18,6 +18,7 @@ import {
   type Write,
 } from "../src/internal.ts";
 import { type Baseline, byCodeUnits } from "../src/shard/transaction.ts";
+import { toBatch } from "../src/values/stored-value.ts";
 
 export interface Description {
   readonly isolation?: IsolationLevel;

@@ -1,7 +1,7 @@
 /** Writes the log of one shard with changes of one table, and applies it to a replica. */
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import {
   Binary,
   Dictionary,
@@ -24,6 +24,7 @@ import {
   type ShardTransaction,
   type ShardValue,
 } from "../src/internal.ts";
+import { toBatch } from "../src/values/stored-value.ts";
 
 const KEY = "table";
 

@@ -20,12 +20,12 @@ export { cellsOfRow, cellTypeOf } from "./cells/cell-types.ts";
 export { cellValuesOf } from "./cells/cell-values.ts";
 export { checkUniqueKeys, isBulk, isHeavy } from "./engine/batch-rows.ts";
 export { decimalOfCell } from "./engine/cells/decimal-text.ts";
-export { batchesOfContents, indexingKeys } from "./engine/value.ts";
 export { emptyTable } from "./engine/empty-table.ts";
 export { batchOfProjected } from "./engine/projected-rows.ts";
 export { differenceSince, type TableVersion } from "./engine/seen-versions.ts";
 export { sqlDefaultColumn, sqlDefaultOf, sqlDefaultPositions } from "./engine/sql-defaults.ts";
 export { positionsOfRows, type TableDifference } from "./engine/table-difference.ts";
+export { batchesOfContents, indexingKeys } from "./engine/value.ts";
 export { checkTableKey } from "./key.ts";
 export {
   isHiddenFrom,
@@ -163,26 +163,4 @@ export {
 } from "./table/table-change.ts";
 export { StepVersions, versionAfterSteps } from "./transaction/step-versions.ts";
 export type { Overwritten } from "./transaction/write-watch.ts";
-export { hasAddedRowInRange, hasRowInRange, uniqueValuesOf } from "./values/change-effects.ts";
-export type { ChangePart } from "./values/change-part.ts";
-export { ClientRows } from "./values/client-rows.ts";
-export { changingInSteps, mergeInSteps } from "./values/merge-in-steps.ts";
-export { applySteps, combineUpserts, valueOfAdded } from "./values/own-writes.ts";
-export { RowList } from "./values/row-list.ts";
-export type { AddedRows } from "./values/rows.ts";
-export { changeRows, keyedBy } from "./values/rows-by-key.ts";
-export { combiningForTable, isCopiedForTable, tableBy } from "./values/stored-value.ts";
-export {
-  applyTableChange,
-  canBePrimaryKey,
-  checkKeyColumn,
-  conformRows,
-  declaredTable,
-  definitionOf,
-  mergeRows,
-  metadataOf,
-  replaceRows,
-  tableOfChunks,
-  withDefinition,
-} from "./values/table-writes.ts";
 export { changedPartOf, isWatched, withoutReplaced } from "./watch/watched-keys.ts";

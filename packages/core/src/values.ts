@@ -1,7 +1,5 @@
 /**
- * The Arrow data of the store: validating, combining and encoding record batches. Start at `stored-value.ts`,
- * which defines the value of a key. `rows.ts` holds a table whose rows are changed by key. `ipc.ts` encodes a
- * value as bytes.
+ * The Arrow data of the store: validating, combining and encoding record batches.
  *
  * The exports are for this project's storages and transports, as `@khonsu/core/values`. They may change in
  * any release.
@@ -43,16 +41,3 @@ export { addSizeBounds, fits, type SizeBounds, sizeBoundsOf } from "./table/capa
 export { fromChunks } from "./table/chunked-value.ts";
 export { describeKey, keyColumnIndex } from "./table/key-column.ts";
 export type { ChangedRowIds, RowTable, TableChunk, TableRow } from "./table/row-table.ts";
-export type { Rows } from "./values/rows.ts";
-export { deleteRows, findRows, keyColumnOf } from "./values/rows-by-key.ts";
-export {
-  appendRows,
-  chunksOf,
-  hasRoomFor,
-  mergeToBatch,
-  rowCount,
-  type StoredValue,
-  toBatch,
-  toTable,
-} from "./values/stored-value.ts";
-export { type TableRecords, tableOf } from "./values/table-records.ts";

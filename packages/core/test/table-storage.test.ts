@@ -1,11 +1,13 @@
 /** Tests the mutations that a storage with row-level support receives, and that a store reopens from them. */
 import { Field, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
+import { chunksOf } from "../../cluster/src/values/stored-value.ts";
+import { type TableRecords, tableOf } from "../../cluster/test/values/table-records.ts";
 import type { CommitTimestamp, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "../src/index.ts";
 import { Khonsu, RowCodec, rowType } from "../src/index.ts";
 import { BEFORE_ANY } from "../src/isolation/timestamp.ts";
 import { inferredKey } from "../src/tables.ts";
-import { chunksOf, type RowTable, type TableRecords, tableOf } from "../src/values.ts";
+import type { RowTable } from "../src/values.ts";
 
 interface Item {
   readonly id: number;

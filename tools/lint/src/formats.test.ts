@@ -104,6 +104,6 @@ test.each([
   'const MARK = Buffer.from("KV01", "latin1");',
   "return JSON.stringify({ format: 1, views });",
 ])("a format without a row is found: %s", (text) => {
-  const line = { file: "packages/core/src/values/row-list.ts", text };
+  const line = { file: "packages/cluster/src/values/row-list.ts", text };
   expect(unlistedFormats([line])).toEqual([line]);
 });

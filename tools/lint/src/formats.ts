@@ -15,7 +15,7 @@ type Declarations = readonly [path: string, pattern: RegExp];
 
 const ANYWHERE = "";
 const NUMBER = /const \w*FORMAT\w* = (\d+);/;
-const RECORDS = "core/src/values/row-list.ts";
+const RECORDS = "cluster/src/values/row-list.ts";
 const FEATURE_VERSION = "feature version";
 const systemTable = (name: string): Declarations => [ANYWHERE, new RegExp(`khonsu\\.${name}\\.v(\\d+)`)];
 

@@ -6,10 +6,11 @@
  */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { chunksOf, type Identity, identityReader } from "@khonsu/core/values";
+import { type Identity, identityReader } from "@khonsu/core/values";
 import { RowError, wrapRowErrors } from "../shard/row-error.ts";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
+import { chunksOf } from "../values/stored-value.ts";
 import type { SliceEntry } from "./slice.ts";
 
 /** Work is counted in units of about one cell, which takes about 0.1 µs. */

@@ -5,13 +5,13 @@
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type Version } from "@khonsu/core/isolation";
 import { decodeDefinition } from "@khonsu/core/tables";
-import { rowCount } from "@khonsu/core/values";
 import type { MemoryEstimate } from "../ports/messages.ts";
 import { ENTRY_BYTES } from "../replica/memory-estimate.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import { commitAt } from "../shard/values/table-version.ts";
 import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
+import { rowCount } from "../values/stored-value.ts";
 
 /** The objects of a version, of each further chunk, and of a table that is not decoded yet. */
 const [VERSION_BYTES, CHUNK_BYTES, TABLE_BYTES] = [500, 220, 800];

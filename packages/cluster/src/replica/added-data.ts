@@ -1,10 +1,10 @@
 /** Tells the writes that add data from those that a full shard still accepts (TX-63). */
 import { hasNewJob, isJobTable, isSystemTable } from "@khonsu/core/internal";
-import { RowList } from "@khonsu/core/tables";
 import { decodeBatches } from "@khonsu/core/values";
 import type { ShardStateMachine } from "../shard/state-machine.ts";
 import type { KeyOperation, Write } from "../shard/transaction.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
+import { RowList } from "../values/row-list.ts";
 
 /** The approximate memory overhead of a write, excluding its key and rows. */
 const WRITE_BYTES = 512;

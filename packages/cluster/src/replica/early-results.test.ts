@@ -2,7 +2,7 @@
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
 import { defineOf, encodeTableChange } from "@khonsu/core/tables";
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { change, merge, put, range, verdictOf, writeOf } from "../../test/table-log.ts";
@@ -10,6 +10,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import type { KeyOperation, ShardTransaction } from "../shard/transaction.ts";
 import { HybridClock } from "../time/hybrid-clock.ts";
+import { toBatch } from "../values/stored-value.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { ShardLog } from "./shard-log.ts";

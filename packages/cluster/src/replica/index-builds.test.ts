@@ -2,8 +2,7 @@
  * Tests that a commit uses the indexes that were built for it (TB-15), and needs no memory for them (TX-54).
  */
 import { rowType } from "@khonsu/core";
-import { alterOf, defineOf, encodeTableChange, type TableChange, tableBy } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { alterOf, defineOf, encodeTableChange, type TableChange } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import { ManualRuntime } from "../../test/manual-runtime.ts";
@@ -12,6 +11,8 @@ import type { Command } from "../shard/command.ts";
 import { LATEST_VERSION } from "../shard/feature-versions.ts";
 import type { ShardStatus } from "../shard/state-machine.ts";
 import type { KeyOperation, ShardTransaction } from "../shard/transaction.ts";
+import type { Rows } from "../values/rows.ts";
+import { tableBy } from "../values/stored-value.ts";
 import { IndexBuilds, writesToBuild } from "./index-builds.ts";
 import { estimateMemory } from "./memory-estimate.ts";
 import { ShardLog } from "./shard-log.ts";

@@ -7,8 +7,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds } from "@khonsu/2pc/internal";
 import { isKhonsuError, type KhonsuError, type Runtime } from "@khonsu/core";
-import { applyTableChange, combiningForTable, decodeTableChange, type Steps } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { decodeTableChange, type Steps } from "@khonsu/core/tables";
 import type { Command } from "../shard/command.ts";
 import { readFootprint } from "../shard/footprint.ts";
 import type { ShardStateMachine, ShardStatus } from "../shard/state-machine.ts";
@@ -16,6 +15,9 @@ import { changesIn, indexChangesIn, nameOfChange } from "../shard/tables/index-c
 import { type BuiltIndexes, LARGE_BYTES, offerIndexes } from "../shard/tables/precomputed.ts";
 import { changesDefinition, type ShardTransaction, type Write } from "../shard/transaction.ts";
 import { inSlices, type NextTurn, sharedNextTurn } from "../time/slices.ts";
+import type { Rows } from "../values/rows.ts";
+import { combiningForTable } from "../values/stored-value.ts";
+import { applyTableChange } from "../values/table-writes.ts";
 
 /** How long a finished build is kept for its commit, in milliseconds. */
 const KEPT_MS = 60_000;

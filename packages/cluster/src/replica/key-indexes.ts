@@ -6,17 +6,7 @@
  */
 import { isKhonsuError, type Runtime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import {
-  combiningForTable,
-  decodeQuery,
-  type IndexRange,
-  isCopiedForTable,
-  isSameKeyName,
-  ownKeyOf,
-  type Steps,
-  tableBy,
-} from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { decodeQuery, type IndexRange, isSameKeyName, ownKeyOf, type Steps } from "@khonsu/core/tables";
 import { NO_ITEMS } from "../protobuf/lists.ts";
 import { loading } from "../shard/tables/index-rebuild.ts";
 import { LARGE_BYTES } from "../shard/tables/precomputed.ts";
@@ -25,6 +15,8 @@ import { indexingKeys } from "../shard/values/decode-chunks.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
 import type { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
+import type { Rows } from "../values/rows.ts";
+import { combiningForTable, isCopiedForTable, tableBy } from "../values/stored-value.ts";
 
 /** A commit, or a validation of reads. */
 type Examined = Pick<ShardTransaction, "guards" | "rows" | "snapshot"> & {

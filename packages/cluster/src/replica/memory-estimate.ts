@@ -10,17 +10,8 @@ import {
   type IndexDefinition,
   isBulk,
   isHeavy,
-  RowList,
-  tableBy,
 } from "@khonsu/core/tables";
-import {
-  decodeBatches,
-  hasDictionaries,
-  type KeyValue,
-  keysIn,
-  nullRowBytes,
-  rowCount,
-} from "@khonsu/core/values";
+import { decodeBatches, hasDictionaries, type KeyValue, keysIn, nullRowBytes } from "@khonsu/core/values";
 import type { MemoryEstimate } from "../ports/messages.ts";
 import { NO_ITEMS } from "../protobuf/lists.ts";
 import { RowError } from "../shard/row-error.ts";
@@ -35,6 +26,8 @@ import {
 } from "../shard/transaction.ts";
 import { mapPayloads } from "../shard/uploads/payloads.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
+import { RowList } from "../values/row-list.ts";
+import { rowCount, tableBy } from "../values/stored-value.ts";
 import { keyedStepOf, lookupKeyOf, unindexedKeyOf } from "./key-indexes.ts";
 import type { ShardLog } from "./shard-log.ts";
 

@@ -5,7 +5,7 @@
 
 import type { Runtime } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
-import { RowList, type Steps } from "@khonsu/core/tables";
+import type { Steps } from "@khonsu/core/tables";
 import { xxHash32 } from "@khonsu/core/values";
 import type { KeyLayout } from "../placement/key-layout.ts";
 import type { LogApplication } from "../ports/consensus.ts";
@@ -19,6 +19,7 @@ import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
 import { changesDefinition, type Write } from "../shard/transaction.ts";
 import { Versions } from "../shard/versions.ts";
 import { inSlices } from "../time/slices.ts";
+import { RowList } from "../values/row-list.ts";
 import { encodeCheckpoint, FORMAT } from "../wire/checkpoint-codec.ts";
 import { CheckpointReader } from "../wire/checkpoint-reader.ts";
 import { decodeCommand, encodeChecked } from "../wire/command-codec.ts";

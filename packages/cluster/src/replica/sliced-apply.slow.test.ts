@@ -5,7 +5,7 @@ import type { Runtime } from "@khonsu/core";
 import { RowStore } from "@khonsu/core/internal";
 import { BEFORE_ANY, type CommitTimestamp } from "@khonsu/core/isolation";
 import { defineOf, encodeQuery, encodeTableChange, FIRST, LAST } from "@khonsu/core/tables";
-import { chunksOf, encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { Int32, type RecordBatch, Schema, Table, tableFromArrays, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test, vi } from "vitest";
 import {
@@ -25,6 +25,8 @@ import { LATEST_VERSION, SAVED_TABLES_VERSION } from "../shard/feature-versions.
 import { readAt } from "../shard/read.ts";
 import { summaryOf } from "../shard/tables/table-summary.ts";
 import type { KeyOperation, RowsRead } from "../shard/transaction.ts";
+import type { Rows } from "../values/rows.ts";
+import { chunksOf, toBatch } from "../values/stored-value.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { ShardLog } from "./shard-log.ts";

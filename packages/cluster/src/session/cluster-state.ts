@@ -13,13 +13,12 @@ import {
   type HeapGuard,
   heapOfRows,
   PartitionLayout,
-  RowList,
   type TransactionRules,
   tableOfKey,
   withCount,
 } from "@khonsu/core/tables";
 import { type ConflictPolicy, type ScopedHost, ScopedState, WriteSet } from "@khonsu/core/transactions";
-import type { KeyValue, StoredValue } from "@khonsu/core/values";
+import type { KeyValue } from "@khonsu/core/values";
 import { ClusterError } from "../errors.ts";
 import type { KeyTable } from "../placement/placement.ts";
 import type { ReadTime, ServedResponse, ShardRequest } from "../ports/messages.ts";
@@ -30,6 +29,8 @@ import { type FoundCells, type FoundRows, findCells } from "../shard/tables/tabl
 import type { RowsRead } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
 import type { HybridClock } from "../time/hybrid-clock.ts";
+import { RowList } from "../values/row-list.ts";
+import type { StoredValue } from "../values/stored-value.ts";
 import type { Confinement } from "./confinement.ts";
 import type { ReadResponse } from "./first-reads.ts";
 import { Layouts } from "./partitions/layouts.ts";

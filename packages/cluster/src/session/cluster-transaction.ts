@@ -64,9 +64,10 @@ import {
   TransactionHandle,
   upsertPolicy,
 } from "@khonsu/core/transactions";
-import { type StoredValue, toBatch, toRecordBatch, toTable } from "@khonsu/core/values";
+import { toRecordBatch } from "@khonsu/core/values";
 import type { Prediction } from "../ports/shard-access.ts";
 import type { RowsRead } from "../shard/transaction.ts";
+import { type StoredValue, toBatch, toTable } from "../values/stored-value.ts";
 import { scanCluster } from "./cluster-scan.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClusterTable } from "./cluster-table.ts";

@@ -1,17 +1,14 @@
 /** Write intents as a shard receives them. */
 
-import { valueOfAdded } from "@khonsu/core/tables";
 import type { ConflictResolution } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type AddedRows, type Cells, type PendingRow, ROW_WRITES_MAX } from "@khonsu/core/internal";
 import {
   batchOfProjected,
-  ClientRows,
   doRowsFit,
   emptyBatchOf,
   encodeTableChange,
   isSameKeyName,
-  RowList,
   type Steps,
   sqlDefaultPositions,
   type TableMetadata,
@@ -23,8 +20,6 @@ import {
   encodeBatches,
   hasDictionaries,
   type KeyValue,
-  type StoredValue,
-  toBatch,
 } from "@khonsu/core/values";
 import type { RowsOperation } from "../shard/row-conflicts.ts";
 import { rememberList } from "../shard/rows-change.ts";
@@ -35,6 +30,10 @@ import type {
   RowsStep,
   MergeStep as SentStep,
 } from "../shard/transaction.ts";
+import { ClientRows } from "../values/client-rows.ts";
+import { valueOfAdded } from "../values/own-writes.ts";
+import { RowList } from "../values/row-list.ts";
+import { type StoredValue, toBatch } from "../values/stored-value.ts";
 import type { MergeStep, WriteIntent } from "./write-intent.ts";
 
 /** Each run may cost an Arrow stream. More are grouped, which changes the order of new rows. */

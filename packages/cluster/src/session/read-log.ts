@@ -4,11 +4,11 @@
  */
 import { type CommitTimestamp, contains, type KeyRange, prefixRange } from "@khonsu/core/isolation";
 import { PARTITION_PREFIX, RANGES, SEQUENCES } from "@khonsu/core/tables";
-import type { StoredValue } from "@khonsu/core/values";
 import type { KeyTable } from "../placement/placement.ts";
 import type { ReadEntry } from "../shard/read.ts";
 import { byCodeUnits, type PointRead, type RowsRead, type VersionIdentity } from "../shard/transaction.ts";
 import type { Validation } from "../shard/validate.ts";
+import type { StoredValue } from "../values/stored-value.ts";
 import { ReadRanges } from "./locks/read-ranges.ts";
 import { type Part, partitionedBy, partOf } from "./parts.ts";
 import { RowReads } from "./row-reads.ts";

@@ -1,8 +1,11 @@
 /** Finds the column that caused a schema mismatch. A shard's refusal has only the key and the error code. */
-import { valueOfAdded } from "@khonsu/core/tables";
+
 import { isKhonsuError } from "@khonsu/core";
-import { batchOfProjected, ClientRows, conformRows, emptyBatchOf } from "@khonsu/core/tables";
-import { toBatch } from "@khonsu/core/values";
+import { batchOfProjected, emptyBatchOf } from "@khonsu/core/tables";
+import { ClientRows } from "../values/client-rows.ts";
+import { valueOfAdded } from "../values/own-writes.ts";
+import { toBatch } from "../values/stored-value.ts";
+import { conformRows } from "../values/table-writes.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { runsOf } from "./operations.ts";
 import { stepsOf } from "./write-intent.ts";

@@ -1,7 +1,8 @@
 /** TB-3: the columns with which rows are sent. The table may have others by the commit, or be absent. */
 import type { PendingRow } from "@khonsu/core/internal";
-import { areInterchangeable, ClientRows, emptyBatchOf } from "@khonsu/core/tables";
+import { areInterchangeable, emptyBatchOf } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
+import { ClientRows } from "../values/client-rows.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { MergeStep } from "./write-intent.ts";
 

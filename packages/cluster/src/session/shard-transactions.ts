@@ -1,8 +1,7 @@
 import type { MaybePromise } from "@khonsu/core";
 import { altersWrite, andThen, failOnConflict } from "@khonsu/core/internal";
 import { BEFORE_ANY } from "@khonsu/core/isolation";
-import { ClientRows, definitionOf, encodeDefinition } from "@khonsu/core/tables";
-import type { StoredValue } from "@khonsu/core/values";
+import { encodeDefinition } from "@khonsu/core/tables";
 import {
   type Baseline,
   byCodeUnits,
@@ -11,6 +10,9 @@ import {
   type Write,
 } from "../shard/transaction.ts";
 import { inSlices } from "../time/slices.ts";
+import { ClientRows } from "../values/client-rows.ts";
+import type { StoredValue } from "../values/stored-value.ts";
+import { definitionOf } from "../values/table-writes.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { CommitAttempt } from "./commit/commit-attempt.ts";
 import { newestIdentity, readNewest } from "./newest-reads.ts";

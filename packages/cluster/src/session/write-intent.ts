@@ -4,10 +4,12 @@
  */
 
 import { type AddedRows, isAddition, MergeOperation, ROW_WRITES_MAX } from "@khonsu/core/internal";
-import { applySteps, ClientRows, emptyBatchOf, isSameKeyName, type TableChange } from "@khonsu/core/tables";
+import { emptyBatchOf, isSameKeyName, type TableChange } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import type { StoredValue } from "@khonsu/core/values";
 import type { VersionIdentity } from "../shard/transaction.ts";
+import { ClientRows } from "../values/client-rows.ts";
+import { applySteps } from "../values/own-writes.ts";
+import type { StoredValue } from "../values/stored-value.ts";
 import type { Basis } from "./read-log.ts";
 import type { SentRows } from "./uploads/row-sender.ts";
 

@@ -5,8 +5,9 @@
  * resume from any timestamp at or above the GC threshold, on any replica.
  */
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
+import { isPartitionKey, isTextWithPartitioning } from "@khonsu/core/tables";
 import { encodeBatches } from "@khonsu/core/values";
+import { RowList } from "../values/row-list.ts";
 import type { EpochRefusal } from "./read.ts";
 import type { RowsChange } from "./rows-change.ts";
 import type { ShardStateMachine } from "./state-machine.ts";

@@ -6,8 +6,9 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import { anyRowOf, type KeyRange, nameOfRow } from "@khonsu/core/isolation";
-import { decodeQuery, hasAddedRowInRange, hasRowInRange, isSameKeyName } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { decodeQuery, isSameKeyName } from "@khonsu/core/tables";
+import { hasAddedRowInRange, hasRowInRange } from "../values/change-effects.ts";
+import type { Rows } from "../values/rows.ts";
 import type { RowsOperation } from "./row-conflicts.ts";
 import { keysOfChange } from "./rows-change.ts";
 import { withOwnKey } from "./tables/own-key.ts";

@@ -7,8 +7,9 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { compareTransactionIds, formatTransactionId } from "@khonsu/2pc/internal";
 import type { CommitTimestamp, KeyRange, Version } from "@khonsu/core/isolation";
-import { isHiddenFrom, isPartitionKey, isTextWithPartitioning, RowList } from "@khonsu/core/tables";
+import { isHiddenFrom, isPartitionKey, isTextWithPartitioning } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
+import { RowList } from "../values/row-list.ts";
 import { type HomeResponse, isHarmlessAt, isHarmlessToNewest } from "./blockers.ts";
 import { readFootprint } from "./footprint.ts";
 import { type AssumedOutcome, AssumedOutcomes } from "./rescue.ts";

@@ -1,5 +1,5 @@
 /** Tests which rows `ignore` drops after a concurrent write of the whole table (TX-45). */
-import { encodeBatches, fromChunks, toBatch } from "@khonsu/core/values";
+import { encodeBatches, fromChunks } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { RecordBatch } from "apache-arrow";
 import { expect, test, vi } from "vitest";
@@ -7,6 +7,7 @@ import { TableGenerator } from "../../../testkit/src/values/index.ts";
 import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { byRow, type Logins, logins, loginsIn } from "../../test/logins.ts";
 import { cities, merge, put, range, restored, TableLog } from "../../test/table-log.ts";
+import { toBatch } from "../values/stored-value.ts";
 import { stateHash } from "../wire/state-hash.ts";
 import { APPENDED_KEYS_VERSION, TABLES_VERSION } from "./feature-versions.ts";
 import { keptSteps } from "./row-conflicts.ts";

@@ -5,15 +5,10 @@
 
 import { isKhonsuError } from "@khonsu/core";
 import { BEFORE_ANY, type CommitTimestamp, type Version } from "@khonsu/core/isolation";
-import { isSameKeyName, RowList } from "@khonsu/core/tables";
-import {
-  encodeBatches,
-  fromChunks,
-  gatherRows,
-  hasDictionaries,
-  type KeyValue,
-  toBatch,
-} from "@khonsu/core/values";
+import { isSameKeyName } from "@khonsu/core/tables";
+import { encodeBatches, fromChunks, gatherRows, hasDictionaries, type KeyValue } from "@khonsu/core/values";
+import { RowList } from "../values/row-list.ts";
+import { toBatch } from "../values/stored-value.ts";
 import { APPENDED_KEYS_VERSION } from "./feature-versions.ts";
 import { chunksAfterCompaction } from "./legacy/compaction.ts";
 import { firstChangedSince } from "./legacy/first-change.ts";

@@ -1,8 +1,10 @@
 /** A change to individual rows of a table, which are identified by a key column. */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { type ChangePart, RowList } from "@khonsu/core/tables";
-import { checkRows, decodeBatches, fromChunks, type KeyValue, type StoredValue } from "@khonsu/core/values";
+import { checkRows, decodeBatches, fromChunks, type KeyValue } from "@khonsu/core/values";
+import type { ChangePart } from "../values/change-part.ts";
+import { RowList } from "../values/row-list.ts";
+import type { StoredValue } from "../values/stored-value.ts";
 
 export interface RowsChange {
   readonly keyColumn: string;

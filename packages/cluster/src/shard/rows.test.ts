@@ -2,11 +2,12 @@
 import type { TransactionId } from "@khonsu/2pc";
 import { RowCodec, rowType } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Field, Int32, Schema } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { toBatch } from "../values/stored-value.ts";
 import { decodeCheckpoint, encodeCheckpoint } from "../wire/checkpoint-codec.ts";
 import { decodeCommand, encodeCommand } from "../wire/command-codec.ts";
 import { stateHash } from "../wire/state-hash.ts";

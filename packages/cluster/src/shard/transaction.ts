@@ -5,8 +5,9 @@
  */
 import type { IsolationLevel } from "@khonsu/core";
 import type { CommitTimestamp, KeyRange } from "@khonsu/core/isolation";
-import { isChangeWithSetNull, isStrictChange, isTextWithSetNull, RowList } from "@khonsu/core/tables";
+import { isChangeWithSetNull, isStrictChange, isTextWithSetNull } from "@khonsu/core/tables";
 import type { KeyValue } from "@khonsu/core/values";
+import { RowList } from "../values/row-list.ts";
 import {
   DECLARED_KEYS_VERSION,
   DEFAULTS_VERSION,

@@ -16,9 +16,9 @@ import {
   type VersionChain,
 } from "@khonsu/core/isolation";
 import { isWatched, PARTITION_PREFIX } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
 import { violated } from "../errors.ts";
 import { NO_ITEMS } from "../protobuf/lists.ts";
+import type { Rows } from "../values/rows.ts";
 import { Capture } from "./capture.ts";
 import type { ReceivedVersion } from "./command.ts";
 import { LATEST_VERSION } from "./feature-versions.ts";

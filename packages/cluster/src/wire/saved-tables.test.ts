@@ -3,7 +3,6 @@ import { brotliDecompressSync } from "node:zlib";
 import { rowType, systemRuntime } from "@khonsu/core";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { defineOf, encodeTableChange } from "@khonsu/core/tables";
-import { toBatch } from "@khonsu/core/values";
 import { Dictionary, Int8, Int32, Table, Utf8, vectorFromArray } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { Table as EngineTable } from "../../../core/src/engine/table.ts";
@@ -12,6 +11,7 @@ import { change, cities, put, range, restored, TableLog, writeOf } from "../../t
 import { KeyIndexes } from "../replica/key-indexes.ts";
 import { SAVED_TABLES_VERSION } from "../shard/feature-versions.ts";
 import { ShardStateMachine } from "../shard/state-machine.ts";
+import { toBatch } from "../values/stored-value.ts";
 import { decodeCheckpoint } from "./checkpoint-codec.ts";
 import { stateHash } from "./state-hash.ts";
 

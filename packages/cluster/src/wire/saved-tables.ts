@@ -2,11 +2,15 @@
  * TX-69: a checkpoint stores the newest rows of a table with their undo records, instead of its oldest rows.
  * A replica that loads it then replays none of the table's recent commits.
  */
-import { loadTable, type NumberedRows, saveTable, type UndoPiece } from "@khonsu/core/internal";
-import { encodeBatches, type Rows, toBatch } from "@khonsu/core/values";
+
+import type { UndoPiece } from "@khonsu/core/internal";
+import { encodeBatches } from "@khonsu/core/values";
 import { decodeRows } from "../shard/rows-change.ts";
 import type { CheckpointEntry } from "../shard/state-machine.ts";
 import type { ShardValue } from "../shard/values/shard-value.ts";
+import type { Rows } from "../values/rows.ts";
+import { loadTable, type NumberedRows, saveTable } from "../values/saved-table.ts";
+import { toBatch } from "../values/stored-value.ts";
 import type { CheckpointRecord, SavedRows, SavedTableEnd, SavedUndo, ValueChunks } from "./gen/checkpoint.ts";
 
 /** Replaying the change of a row takes about as long as storing and loading so many rows. */

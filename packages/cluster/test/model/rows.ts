@@ -2,9 +2,10 @@
  * The values in the model. Each transaction writes one Arrow row with its own name, so a value shows which
  * transactions have written it.
  */
-import { decodeBatches, encodeBatches, fromChunks, toBatch } from "@khonsu/core/values";
+import { decodeBatches, encodeBatches, fromChunks } from "@khonsu/core/values";
 import { tableFromArrays } from "apache-arrow";
 import type { ShardValue } from "../../src/shard/values/shard-value.ts";
+import { toBatch } from "../../src/values/stored-value.ts";
 
 const bytesOfName = new Map<number, Uint8Array>();
 /** Chunks are recognised by identity where that is possible: otherwise decoding takes most of the time. */

@@ -4,8 +4,8 @@ import { rowType } from "@khonsu/core";
 
 import { Int32, tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Rows } from "../../../core/src/values/rows.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Rows } from "../../src/values/rows.ts";
 
 const ROWS = 20_000;
 const Seat = rowType({ id: new Int32(), row: new Int32() }, { key: "id" });

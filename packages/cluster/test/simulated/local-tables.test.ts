@@ -1,12 +1,12 @@
 /** A session inside a node reads its replica's tables in place, with the results of any store (TX-67). */
 import { Khonsu, optional, rowType, type TransactionContext } from "@khonsu/core";
-import { RowList } from "@khonsu/core/tables";
 import { Int32, Utf8 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { Table } from "../../../core/src/engine/table.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { Random } from "../../../testkit/src/values/random.ts";
 import { ShardReplica } from "../../src/replica/shard-replica.ts";
+import { RowList } from "../../src/values/row-list.ts";
 import { range } from "../table-log.ts";
 
 const KEYS = { a: new Int32(), b: new Utf8() };

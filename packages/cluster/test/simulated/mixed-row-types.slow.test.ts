@@ -1,11 +1,11 @@
 /** TX-58: a transaction that writes one table through several row types. */
 import type { ClusterSession, ClusterTransaction } from "@khonsu/cluster";
 import { Khonsu, optional, rowType } from "@khonsu/core";
-import { ClientRows } from "@khonsu/core/tables";
 import { Int32 } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { ClientRows } from "../../src/values/client-rows.ts";
 
 type Store = ClusterSession;
 type Call = (tx: ClusterTransaction) => unknown;

@@ -1,11 +1,11 @@
 /** Rows with dictionaries, lists and structs travel as records once the shard knows them (TX-52). */
 import { backup, restore } from "@khonsu/cluster";
 import { Khonsu, list, optional, rowType, struct, type TransactionContext, vector } from "@khonsu/core";
-import { RowList } from "@khonsu/core/tables";
 import { Dictionary, Int8, Int32, Utf8 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
 import { inCluster, migration, outsideSession } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
 import { NESTED_RECORDS_VERSION } from "../../src/shard/feature-versions.ts";
+import { RowList } from "../../src/values/row-list.ts";
 import { range } from "../table-log.ts";
 
 const Item = rowType(

@@ -2,8 +2,8 @@
 import { rowType } from "@khonsu/core";
 import { Int32 } from "apache-arrow";
 import { afterEach, expect, test, vi } from "vitest";
-import { Revision } from "../../../core/src/values/revision.ts";
 import { inCluster } from "../../../testkit/src/simulator/cluster/in-cluster.ts";
+import { Revision } from "../../src/values/revision.ts";
 import { range } from "../table-log.ts";
 
 const Item = rowType({ id: new Int32(), value: new Int32() }, { key: "id" });

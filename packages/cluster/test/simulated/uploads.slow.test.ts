@@ -4,7 +4,6 @@ import { ClusterSession } from "@khonsu/cluster";
 import { KeyMap, type ShardStateMachine, shardsOf } from "@khonsu/cluster/internal";
 import { optional, rowType } from "@khonsu/core";
 import { internalsOf } from "@khonsu/core/tables";
-import { chunksOf } from "@khonsu/core/values";
 import { Int32, type RecordBatch, tableFromArrays, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import {
@@ -19,6 +18,7 @@ import { withinLimit } from "../../../testkit/src/simulator/cluster/values/messa
 import { TableGenerator } from "../../../testkit/src/values/index.ts";
 import { COLUMN_KINDS } from "../../../testkit/src/values/table-generator.ts";
 import type { ShardAccess } from "../../src/ports/index.ts";
+import { chunksOf } from "../../src/values/stored-value.ts";
 
 const MESSAGE_BYTES = 2 ** 15;
 /** A key that the first split of a single shard moves. */

@@ -19,23 +19,24 @@ import {
   vectorFromArray,
 } from "apache-arrow";
 import { describe, expect, test } from "vitest";
+import { deleteRows, findRows } from "../../../cluster/src/values/rows-by-key.ts";
+import {
+  appendRows,
+  chunksOf,
+  hasRoomFor,
+  type StoredValue,
+  toBatch,
+  toTable,
+} from "../../../cluster/src/values/stored-value.ts";
 import { TableGenerator } from "../../../testkit/src/values/index.ts";
 import { Random } from "../../../testkit/src/values/random.ts";
 import { describeRows } from "../../../testkit/src/values/read-models.ts";
 import { type CommitRecord, Khonsu, MemoryStorage } from "../../src/index.ts";
 import {
-  appendRows,
-  chunksOf,
   decodeBatches,
-  deleteRows,
   encodeBatches,
-  findRows,
-  hasRoomFor,
   rangesOfSize,
-  type StoredValue,
-  toBatch,
   toRecordBatch,
-  toTable,
   withUsedValues,
 } from "../../src/values.ts";
 

@@ -3,8 +3,8 @@
  */
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import { expect } from "vitest";
+import { appendRows, toBatch } from "../../../cluster/src/values/stored-value.ts";
 import { type ConflictResolution, isKhonsuError, Khonsu, type Transaction } from "../../src/index.ts";
-import { appendRows, toBatch } from "../../src/values.ts";
 import type { Action, Command, End, Policy, Setup, Simple } from "./action.ts";
 import { type CommittedTransaction, findCycle } from "./dependency-graph.ts";
 import { ModelStore, ModelTransaction, type Row, type Rows, resolverResponse } from "./model.ts";

@@ -1,8 +1,8 @@
 /** A large table in a cluster, and clients that keep changing its rows. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { KeyMap } from "@khonsu/cluster/internal";
-import { applyTableChange, defineOf } from "@khonsu/core/tables";
-import { fromChunks, toBatch } from "@khonsu/core/values";
+import { applyTableChange, KeyMap, toBatch } from "@khonsu/cluster/internal";
+import { defineOf } from "@khonsu/core/tables";
+import { fromChunks } from "@khonsu/core/values";
 import type { ClusterClient } from "@khonsu/transport-connect";
 import { Int64, makeVector, type RecordBatch } from "apache-arrow";
 import { trips } from "../suites/files.ts";

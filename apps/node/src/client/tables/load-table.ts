@@ -1,15 +1,14 @@
 /** Writes the rows of files to one key, in one transaction of any size. */
 
 import { isDeepStrictEqual } from "node:util";
+import { applyTableChange, definitionOf } from "@khonsu/cluster/internal";
 import type { CommitTimestamp, TableOptions, TransactionContext } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
 import {
-  applyTableChange,
   checkPartitionColumns,
   checkPartitionOptions,
   defineOf,
-  definitionOf,
   emptyBatchOf,
   internalsOf,
   type LoadOptions,

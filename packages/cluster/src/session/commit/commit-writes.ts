@@ -1,12 +1,12 @@
 /** The client side of a commit with writes: it is encoded and sent until it takes effect or fails. */
 import type { TransactionId } from "@khonsu/2pc";
 import { isKhonsuError } from "@khonsu/core";
-import { RowList } from "@khonsu/core/tables";
 import type { ClusterError } from "../../errors.ts";
 import { CLAIM_MAX_MS, isClaim } from "../../ports/claim-request.ts";
 import type { CommitResult } from "../../ports/shard-access.ts";
 import { type Commitment, hasRows, type ShardTransaction } from "../../shard/transaction.ts";
 import { jittered, pause } from "../../time/pause.ts";
+import { RowList } from "../../values/row-list.ts";
 import { shardTransactions } from "../shard-transactions.ts";
 import { withoutUncheckedResolutions } from "../snapshots/snapshot-baseline.ts";
 import { CommitUploads } from "../uploads/commit-uploads.ts";

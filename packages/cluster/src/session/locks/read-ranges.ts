@@ -5,10 +5,11 @@
  */
 import { type Found, KEY_LENGTH_MAX, keyOf, type Table } from "@khonsu/core/internal";
 import { contains } from "@khonsu/core/isolation";
-import { type ClientRows, encodeQuery, type IndexQuery, type IndexRange } from "@khonsu/core/tables";
+import { encodeQuery, type IndexQuery, type IndexRange } from "@khonsu/core/tables";
 import type { ScanPlan } from "@khonsu/core/transactions";
 import type { KeyValue } from "@khonsu/core/values";
 import { ADVISORY_LOCK_KEYS_MAX } from "../../ports/advisory-lock-request.ts";
+import type { ClientRows } from "../../values/client-rows.ts";
 
 /** The other names of a lock request remain for keys and rows. */
 const NAMES_MAX = ADVISORY_LOCK_KEYS_MAX / 2;

@@ -12,17 +12,18 @@ import {
 import {
   checkUniqueKeys,
   columnsOfKey,
-  combineUpserts,
   doRowsFit,
   inferredKey,
-  mergeRows,
   needsRules,
   ownKeyOf,
   type TableMetadata,
   writeRows,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import { appendRows, keysIn } from "@khonsu/core/values";
+import { keysIn } from "@khonsu/core/values";
+import { combineUpserts } from "../../values/own-writes.ts";
+import { appendRows } from "../../values/stored-value.ts";
+import { mergeRows } from "../../values/table-writes.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { applyIntent, lastRowsOf, mergeOf, onlyRowsOf, replacesValue } from "../write-intent.ts";
 import { ownIntent, seenOwnMetadata } from "./own-metadata.ts";

@@ -23,8 +23,8 @@ import {
   type TransactionRules,
 } from "@khonsu/core/tables";
 import { type ConflictPolicy, scanPlan } from "@khonsu/core/transactions";
-import { chunksOf } from "@khonsu/core/values";
 import { ClusterError } from "../../errors.ts";
+import { chunksOf } from "../../values/stored-value.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { waitingFor } from "../confinement.ts";
 import { valueOfTable } from "../partitions/table-values.ts";

@@ -2,8 +2,9 @@
 import type { MaybePromise } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { andThen, type CellRow, convertRows, type PendingRow, withMissingCells } from "@khonsu/core/internal";
-import { doRowsFit, emptyTable, tableBy } from "@khonsu/core/tables";
-import type { KeyValue, StoredValue } from "@khonsu/core/values";
+import { doRowsFit, emptyTable } from "@khonsu/core/tables";
+import type { KeyValue } from "@khonsu/core/values";
+import { type StoredValue, tableBy } from "../../values/stored-value.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { FoundRow } from "../row-reads.ts";
 import { applyIntent, isByRow, lastRowsOf, mergeOf } from "../write-intent.ts";

@@ -5,15 +5,16 @@ import { Schema } from "@khonsu/core/apache-arrow";
 import type { KeyRange } from "@khonsu/core/isolation";
 import {
   decodeDefinition,
-  definitionOf,
   isPartitionKey,
   type ListOptions,
   selectionOf,
   type TableSummary,
 } from "@khonsu/core/tables";
 import { scanPlan } from "@khonsu/core/transactions";
-import { chunksOf, decodeBatches, type StoredValue } from "@khonsu/core/values";
+import { decodeBatches } from "@khonsu/core/values";
 import { byCodeUnits } from "../../shard/transaction.ts";
+import { chunksOf, type StoredValue } from "../../values/stored-value.ts";
+import { definitionOf } from "../../values/table-writes.ts";
 import { betweenPages, ownKeys } from "../cluster-scan.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { holds, KeysMoved, partsOf } from "../parts.ts";

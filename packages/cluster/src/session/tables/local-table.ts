@@ -11,7 +11,6 @@ import {
   withOwnRows,
 } from "@khonsu/core/internal";
 import {
-  type ClientRows,
   emptyTable,
   encodeQuery,
   type HeapGuard,
@@ -27,10 +26,12 @@ import {
   type TableMetadata,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import type { KeyValue, Rows } from "@khonsu/core/values";
+import type { KeyValue } from "@khonsu/core/values";
 import type { LocalLocks, LocalValue } from "../../ports/shard-access.ts";
 import { WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead } from "../../shard/transaction.ts";
+import type { ClientRows } from "../../values/client-rows.ts";
+import type { Rows } from "../../values/rows.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, onlyRowsOf, type WriteIntent } from "../write-intent.ts";

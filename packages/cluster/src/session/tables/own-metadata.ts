@@ -1,18 +1,16 @@
 /** The columns and the definition that a table has for a transaction on a cluster, after its own writes. */
 import type { MaybePromise } from "@khonsu/core";
 import { andThen } from "@khonsu/core/internal";
+import { emptyBatchOf, keyNameAfter, type TableMetadata } from "@khonsu/core/tables";
+import { ClientRows } from "../../values/client-rows.ts";
+import type { StoredValue } from "../../values/stored-value.ts";
 import {
   applyTableChange,
-  ClientRows,
   definitionOf,
-  emptyBatchOf,
-  keyNameAfter,
   metadataOf,
   replaceRows,
-  type TableMetadata,
   withDefinition,
-} from "@khonsu/core/tables";
-import type { StoredValue } from "@khonsu/core/values";
+} from "../../values/table-writes.ts";
 import {
   type Intent,
   type MergeStep,

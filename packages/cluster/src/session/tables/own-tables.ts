@@ -1,14 +1,9 @@
 import { MergeOperation, rowsOfBatch, type Table } from "@khonsu/core/internal";
-import { valueOfAdded } from "@khonsu/core/tables";
-import {
-  applyTableChange,
-  ClientRows,
-  emptyTable,
-  isSameKeyName,
-  type TableChange,
-  type TableMetadata,
-} from "@khonsu/core/tables";
-import { toBatch } from "@khonsu/core/values";
+import { emptyTable, isSameKeyName, type TableChange, type TableMetadata } from "@khonsu/core/tables";
+import { ClientRows } from "../../values/client-rows.ts";
+import { valueOfAdded } from "../../values/own-writes.ts";
+import { toBatch } from "../../values/stored-value.ts";
+import { applyTableChange } from "../../values/table-writes.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { applyIntent, type Intent, mergeOf, replacesValue, rowStepOf } from "../write-intent.ts";
 import { emptyTableOf, ownIntent, ownMetadata } from "./own-metadata.ts";

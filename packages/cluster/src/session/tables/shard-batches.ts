@@ -3,14 +3,15 @@
 import {
   appendedDifference,
   type BatchAccess,
-  definitionOf,
   type FindRows,
   type TableVersion,
   writtenDifference,
   writtenKeys,
 } from "@khonsu/core/tables";
-import type { KeyValue, Rows } from "@khonsu/core/values";
-import { findRows } from "@khonsu/core/values";
+import type { KeyValue } from "@khonsu/core/values";
+import type { Rows } from "../../values/rows.ts";
+import { findRows } from "../../values/rows-by-key.ts";
+import { definitionOf } from "../../values/table-writes.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { describingKey, metadataOfTable } from "../partitions/table-metadata.ts";
 import { valueOfTable } from "../partitions/table-values.ts";

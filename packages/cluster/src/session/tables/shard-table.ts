@@ -9,7 +9,6 @@ import type { Row } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { type CellRow, keyMismatch, type PendingRow, type Table, withOwnRows } from "@khonsu/core/internal";
 import {
-  ClientRows,
   columnsOfKey,
   doRowsFit,
   emptyTable,
@@ -25,12 +24,13 @@ import {
   sqlDefaultPositions,
   type TableAccess,
   type TableMetadata,
-  tableBy,
 } from "@khonsu/core/tables";
 import type { ConflictPolicy } from "@khonsu/core/transactions";
-import type { Rows } from "@khonsu/core/values";
 import { WHOLE_TABLE } from "../../shard/tables/whole-table.ts";
 import type { VersionIdentity } from "../../shard/transaction.ts";
+import { ClientRows } from "../../values/client-rows.ts";
+import type { Rows } from "../../values/rows.ts";
+import { tableBy } from "../../values/stored-value.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { type IndexRead, IndexRows } from "../locks/read-ranges.ts";
 import { isByRow, lastRowsOf, type WriteIntent, withLastRows } from "../write-intent.ts";

@@ -16,16 +16,16 @@ import {
   type TableDefinition,
   type TableMetadata,
   type TableVersion,
-  tableBy,
   tableOfKey,
-  withDefinition,
 } from "@khonsu/core/tables";
-import { chunksOf, type KeyValue, type StoredValue, toBatch } from "@khonsu/core/values";
+import type { KeyValue } from "@khonsu/core/values";
 import type { ShardClient } from "../../ports/shard-access.ts";
 import { decodeRows } from "../../shard/rows-change.ts";
 import type { FoundCells, FoundRows } from "../../shard/tables/table-queries.ts";
 import { WHOLE_TABLE, WHOLE_TABLE_QUERY } from "../../shard/tables/whole-table.ts";
 import type { RowsRead, VersionIdentity } from "../../shard/transaction.ts";
+import { chunksOf, type StoredValue, tableBy, toBatch } from "../../values/stored-value.ts";
+import { withDefinition } from "../../values/table-writes.ts";
 import { readNewestRows, type ShardRequester } from "../newest-reads.ts";
 import type { ReadLog, SeenKey } from "../read-log.ts";
 import type { WriteIntent } from "../write-intent.ts";

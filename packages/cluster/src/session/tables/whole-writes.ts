@@ -2,9 +2,10 @@
 import type { WriteOptions } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
-import { declaredTable, StepVersions, type TableDefinition, withDefinition } from "@khonsu/core/tables";
+import { StepVersions, type TableDefinition } from "@khonsu/core/tables";
 import { mergePolicy } from "@khonsu/core/transactions";
-import type { StoredValue } from "@khonsu/core/values";
+import type { StoredValue } from "../../values/stored-value.ts";
+import { declaredTable, withDefinition } from "../../values/table-writes.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { ownValue } from "./own-metadata.ts";
 

@@ -5,10 +5,12 @@
 import type { ChangedRows } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { columnsOfKey } from "@khonsu/core/tables";
-import { concatWidening, findRows, narrowed, toBatch } from "@khonsu/core/values";
+import { concatWidening, narrowed } from "@khonsu/core/values";
 import type { ChangeSet } from "../../shard/changes.ts";
 import { decodeRows, type RowsChange } from "../../shard/rows-change.ts";
 import { ShardValue } from "../../shard/values/shard-value.ts";
+import { findRows } from "../../values/rows-by-key.ts";
+import { toBatch } from "../../values/stored-value.ts";
 
 export class WatchedTables {
   readonly #tables = new Map<string, ShardValue>();

@@ -12,15 +12,15 @@ import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import {
   addSizeBounds,
   doAllValuesFit,
-  findRows,
   fits,
   gatherRows,
   type KeyValue,
   keysIn,
   type SizeBounds,
-  type StoredValue,
   sizeBoundsOf,
 } from "@khonsu/core/values";
+import { findRows } from "../../values/rows-by-key.ts";
+import type { StoredValue } from "../../values/stored-value.ts";
 
 /** A table was compacted once one row in this many had changed, and at least `CHANGES_MIN` rows. */
 const ROWS_PER_CHANGE = 32;

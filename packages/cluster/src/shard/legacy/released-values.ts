@@ -4,14 +4,8 @@
  */
 import { KhonsuError } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import {
-  assertSchemaFits,
-  encodeBatches,
-  mergeToBatch,
-  type StoredValue,
-  toBatch,
-  xxHash32,
-} from "@khonsu/core/values";
+import { assertSchemaFits, encodeBatches, xxHash32 } from "@khonsu/core/values";
+import { mergeToBatch, type StoredValue, toBatch } from "../../values/stored-value.ts";
 import { WIDENING_VERSION } from "../feature-versions.ts";
 import { wrapRowErrors } from "../row-error.ts";
 import { changedRows, decodeRows, type RowsChange } from "../rows-change.ts";

@@ -5,7 +5,7 @@
  * `NESTED_RECORDS_VERSION` if it is nested.
  */
 
-import { RowList } from "@khonsu/core/tables";
+import { RowList } from "../../values/row-list.ts";
 import {
   NESTED_RECORDS_VERSION,
   PARTIAL_RECORDS_VERSION,

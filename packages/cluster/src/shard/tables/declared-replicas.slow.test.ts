@@ -5,7 +5,7 @@
 import type { TransactionId } from "@khonsu/2pc";
 import type { CommitTimestamp } from "@khonsu/core/isolation";
 import { encodeQuery, encodeTableChange, FIRST, LAST, type TableChange } from "@khonsu/core/tables";
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import {
   Dictionary,
@@ -20,6 +20,7 @@ import {
 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { change, merge, put, restored, TableLog, writeOf } from "../../../test/table-log.ts";
+import { toBatch } from "../../values/stored-value.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { LATEST_VERSION, NULLABILITY_VERSION, TABLES_VERSION } from "../feature-versions.ts";

@@ -4,7 +4,7 @@
  */
 import type { Version } from "@khonsu/core/isolation";
 import type { Steps } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import type { Rows } from "../../values/rows.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 import type { Versions } from "../versions.ts";
 import { LARGE_BYTES } from "./precomputed.ts";

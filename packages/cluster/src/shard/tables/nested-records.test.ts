@@ -1,18 +1,20 @@
 /** Tests that a shard treats a nested record like the Arrow stream of the same rows (TX-52). */
 import { rowType } from "@khonsu/core";
 import type { CellRow } from "@khonsu/core/internal";
-import { batchOfProjected, defineOf, encodeTableChange, RowList } from "@khonsu/core/tables";
-import { decodeBatches, encodeBatches, toBatch } from "@khonsu/core/values";
+import { batchOfProjected, defineOf, encodeTableChange } from "@khonsu/core/tables";
+import { decodeBatches, encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { Dictionary, Field, Int8, Int32, Schema, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { cellTypeOf } from "../../../../core/src/cells/cell-types.ts";
-import { encodeList } from "../../../../core/test/row-changes.ts";
 import { buildSliced } from "../../../../testkit/src/values/build-data.ts";
 import { randomModels } from "../../../../testkit/src/values/models.ts";
 import { Random } from "../../../../testkit/src/values/random.ts";
 import { randomType } from "../../../../testkit/src/values/types.ts";
 import { cities, put, range, restored, TableLog } from "../../../test/table-log.ts";
+import { encodeList } from "../../../test/values/row-changes.ts";
+import { RowList } from "../../values/row-list.ts";
+import { toBatch } from "../../values/stored-value.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { changesAfter } from "../changes.ts";

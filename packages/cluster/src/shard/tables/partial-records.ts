@@ -3,8 +3,9 @@
  * completes its rows only for those who need them.
  */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { batchOfProjected, isSameKeyName, RowList } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { batchOfProjected, isSameKeyName } from "@khonsu/core/tables";
+import { RowList } from "../../values/row-list.ts";
+import type { Rows } from "../../values/rows.ts";
 import { wrapRowErrors } from "../row-error.ts";
 import { listOf } from "../rows-change.ts";
 import type { KeyOperation } from "../transaction.ts";

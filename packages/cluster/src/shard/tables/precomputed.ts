@@ -3,7 +3,8 @@
  * the same steps at once if it finds no result, so a result changes no outcome (TX-41).
  */
 import type { Steps } from "@khonsu/core/tables";
-import type { Rows, StoredValue } from "@khonsu/core/values";
+import type { Rows } from "../../values/rows.ts";
+import type { StoredValue } from "../../values/stored-value.ts";
 import { RowError } from "../row-error.ts";
 import type { MergeStep, RowsStep, Write } from "../transaction.ts";
 

@@ -5,8 +5,8 @@
  */
 
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import { RowList } from "@khonsu/core/tables";
-import { hasRoomFor } from "@khonsu/core/values";
+import { RowList } from "../../values/row-list.ts";
+import { hasRoomFor } from "../../values/stored-value.ts";
 import type { RowsChange } from "../rows-change.ts";
 import type { ShardValue } from "../values/shard-value.ts";
 import { wholeRows } from "./partial-records.ts";

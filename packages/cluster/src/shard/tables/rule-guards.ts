@@ -11,7 +11,8 @@ import {
   isPartitionKey,
   isTextWithPartitioning,
 } from "@khonsu/core/tables";
-import { type Rows, xxHash32 } from "@khonsu/core/values";
+import { xxHash32 } from "@khonsu/core/values";
+import type { Rows } from "../../values/rows.ts";
 import { isOutdated, sinceVersion } from "../row-conflicts.ts";
 import type { RuleGuard, ShardTransaction, Write } from "../transaction.ts";
 import type { Versions } from "../versions.ts";

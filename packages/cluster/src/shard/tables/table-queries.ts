@@ -7,13 +7,14 @@ import type { CommitTimestamp } from "@khonsu/core/isolation";
 import {
   decodeQuery,
   differenceSince,
-  hasRowInRange,
   type IndexRange,
   isSameKeyName,
   positionsOfRows,
-  tableBy,
 } from "@khonsu/core/tables";
-import { encodeBatches, type Rows } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
+import { hasRowInRange } from "../../values/change-effects.ts";
+import type { Rows } from "../../values/rows.ts";
+import { tableBy } from "../../values/stored-value.ts";
 import { RowError } from "../row-error.ts";
 import type { RowsRead, VersionIdentity } from "../transaction.ts";
 import type { ShardValue } from "../values/shard-value.ts";

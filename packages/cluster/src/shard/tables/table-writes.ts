@@ -6,34 +6,28 @@
 
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import {
-  applyTableChange,
-  changingInSteps,
-  checkKeyColumn,
-  combiningForTable,
-  conformRows,
   conformWhole,
   decodeDefinition,
   decodeTableChange,
-  definitionOf,
   emptyBatchOf,
   isInferredKey,
-  mergeRows,
   ownKeyOf,
-  RowList,
   type Steps,
   sqlDefaultColumn,
-  tableBy,
-  tableOfChunks,
 } from "@khonsu/core/tables";
-import {
-  concatWidening,
-  encodeBatches,
-  rangesOfSize,
-  toBatch,
-  withUsedValues,
-  xxHash32,
-} from "@khonsu/core/values";
+import { concatWidening, encodeBatches, rangesOfSize, withUsedValues, xxHash32 } from "@khonsu/core/values";
 import { append, NO_ITEMS } from "../../protobuf/lists.ts";
+import { changingInSteps } from "../../values/merge-in-steps.ts";
+import { RowList } from "../../values/row-list.ts";
+import { combiningForTable, tableBy, toBatch } from "../../values/stored-value.ts";
+import {
+  applyTableChange,
+  checkKeyColumn,
+  conformRows,
+  definitionOf,
+  mergeRows,
+  tableOfChunks,
+} from "../../values/table-writes.ts";
 import { MARKED_NAMES_VERSION, TABLES_VERSION } from "../feature-versions.ts";
 import { refuseMarkedNames } from "../legacy/marked-names.ts";
 import { type DroppedRows, keptSteps, type RowsOperation } from "../row-conflicts.ts";

@@ -1,7 +1,7 @@
 /**
  * Tests that a shard's votes are honoured, depend only on its log, and keep chunks small (TX-40 to TX-43).
  */
-import { decodeBatches, toBatch } from "@khonsu/core/values";
+import { decodeBatches } from "@khonsu/core/values";
 import { howMany, isLong } from "@khonsu/properties/how-many";
 import {
   BinaryView,
@@ -27,6 +27,7 @@ import {
   TableLog,
   verdictOf,
 } from "../../../test/table-log.ts";
+import { toBatch } from "../../values/stored-value.ts";
 import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
 import { stateHash } from "../../wire/state-hash.ts";
 import { LATEST_VERSION, ROWS_VERSION, WIDENING_VERSION } from "../feature-versions.ts";

@@ -3,8 +3,9 @@
  * such value in common, so they can be applied in any order without a violation (TX-40).
  */
 import { indexNamesOf } from "@khonsu/core/isolation";
-import { type AddedRows, checkKeyColumn, conformRows, uniqueValuesOf } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
+import { uniqueValuesOf } from "../../values/change-effects.ts";
+import type { AddedRows, Rows } from "../../values/rows.ts";
+import { checkKeyColumn, conformRows } from "../../values/table-writes.ts";
 import type { RowsOperation } from "../row-conflicts.ts";
 import { keysOfChange, listOf } from "../rows-change.ts";
 import type { RowsStep } from "../transaction.ts";

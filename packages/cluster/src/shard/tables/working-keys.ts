@@ -11,13 +11,8 @@
  * - The write would leave a working key. The client remembered the table as declared, but it was dropped.
  */
 import { memoize } from "@khonsu/core/internal";
-import {
-  canBePrimaryKey,
-  definitionOfKey,
-  encodeDefinition,
-  isInferredKey,
-  ownKeyOf,
-} from "@khonsu/core/tables";
+import { definitionOfKey, encodeDefinition, isInferredKey, ownKeyOf } from "@khonsu/core/tables";
+import { canBePrimaryKey } from "../../values/table-writes.ts";
 
 import { RowError } from "../row-error.ts";
 import type { ShardTransaction, Write } from "../transaction.ts";

@@ -12,9 +12,9 @@ import {
   decodeBatches,
   encodeBatches,
   hasDictionaries,
-  hasRoomFor,
   xxHash32,
 } from "@khonsu/core/values";
+import { hasRoomFor } from "../../values/stored-value.ts";
 import type { Refusal } from "../refusal.ts";
 import { RowError, wrapRowErrorsInSteps } from "../row-error.ts";
 import type { ShardTransaction, UploadReference, Write } from "../transaction.ts";

@@ -5,9 +5,9 @@
  * these rows only in its table, and encodes them again for a checkpoint or a key migration.
  */
 
-import { RowList } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
 import { append, NO_ITEMS } from "../../protobuf/lists.ts";
+import { RowList } from "../../values/row-list.ts";
+import type { Rows } from "../../values/rows.ts";
 import type { WholeTable } from "../gen/chunk.ts";
 import type { RowsChange } from "../rows-change.ts";
 import { partsBySize } from "../tables/table-parts.ts";

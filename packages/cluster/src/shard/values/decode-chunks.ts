@@ -1,27 +1,19 @@
 /** Computes the rows of a value from its chunks, which `table-chunks.ts` describes. */
 import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import {
-  applyTableChange,
-  changeRows,
-  combiningForTable,
-  decodeDefinition,
-  decodeTableChange,
-  definitionOf,
-  mergeInSteps,
-  type Steps,
-  tableBy,
-  tableOfChunks,
-  withDefinition,
-} from "@khonsu/core/tables";
+import { decodeDefinition, decodeTableChange, type Steps } from "@khonsu/core/tables";
+import { fromChunks } from "@khonsu/core/values";
+import { mergeInSteps } from "../../values/merge-in-steps.ts";
+import type { Rows } from "../../values/rows.ts";
+import { changeRows, keyColumnOf } from "../../values/rows-by-key.ts";
 import {
   appendRows,
-  fromChunks,
-  keyColumnOf,
-  type Rows,
+  combiningForTable,
   type StoredValue,
+  tableBy,
   toBatch,
-} from "@khonsu/core/values";
+} from "../../values/stored-value.ts";
+import { applyTableChange, definitionOf, tableOfChunks, withDefinition } from "../../values/table-writes.ts";
 import { decodeRows, partsOf, type RowsChange } from "../rows-change.ts";
 import { readTableChunk } from "./table-chunks.ts";
 

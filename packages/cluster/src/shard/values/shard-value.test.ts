@@ -1,9 +1,10 @@
 /** Tests that all replicas have the same bytes for a value, whatever was read or restored before. */
-import { encodeBatches, toBatch } from "@khonsu/core/values";
+import { encodeBatches } from "@khonsu/core/values";
 import { howMany } from "@khonsu/properties/how-many";
 import { type RecordBatch, tableFromArrays } from "apache-arrow";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { toBatch } from "../../values/stored-value.ts";
 import { RowError } from "../row-error.ts";
 import { ShardValue } from "./shard-value.ts";
 

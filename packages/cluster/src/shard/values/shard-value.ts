@@ -8,29 +8,13 @@
  */
 
 import { isKhonsuError, KhonsuError } from "@khonsu/core";
-import {
-  type EncodedChange,
-  finish,
-  isSameKeyName,
-  keyedBy,
-  mergeInSteps,
-  type Steps,
-} from "@khonsu/core/tables";
-import {
-  appendRows,
-  chunksOf,
-  decodeBatches,
-  encodeBatches,
-  findRows,
-  hasDictionaries,
-  type KeyValue,
-  keyColumnOf,
-  type Rows,
-  rowCount,
-  type StoredValue,
-  toBatch,
-} from "@khonsu/core/values";
+import { type EncodedChange, finish, isSameKeyName, type Steps } from "@khonsu/core/tables";
+import { decodeBatches, encodeBatches, hasDictionaries, type KeyValue } from "@khonsu/core/values";
 import { violated } from "../../errors.ts";
+import { mergeInSteps } from "../../values/merge-in-steps.ts";
+import type { Rows } from "../../values/rows.ts";
+import { findRows, keyColumnOf, keyedBy } from "../../values/rows-by-key.ts";
+import { appendRows, chunksOf, rowCount, type StoredValue, toBatch } from "../../values/stored-value.ts";
 import { HELD_ROWS_VERSION, LATEST_VERSION, ROWS_VERSION } from "../feature-versions.ts";
 import { ReleasedValues } from "../legacy/released-values.ts";
 import { RowError, wrapRowErrors, wrapRowErrorsInSteps } from "../row-error.ts";

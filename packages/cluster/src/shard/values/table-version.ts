@@ -6,7 +6,8 @@
  * The functions here take any version, and treat each commit as one.
  */
 import { type CommitTimestamp, Version } from "@khonsu/core/isolation";
-import type { KeyValue, Rows } from "@khonsu/core/values";
+import type { KeyValue } from "@khonsu/core/values";
+import type { Rows } from "../../values/rows.ts";
 import { ChunkList } from "./chunk-list.ts";
 import type { ShardValue } from "./shard-value.ts";
 import { type PackedBytes, unpacked } from "./shared-bytes.ts";

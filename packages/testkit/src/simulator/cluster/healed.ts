@@ -2,10 +2,15 @@
 // group must have a leader that the others follow. No transaction may stay in doubt, replicas at the same
 // index must have the same state, and each node must serve clients.
 
-import { DIRECTORY_GROUP, type ShardStateMachine, ShardValue, stateHash } from "@khonsu/cluster/internal";
+import {
+  DIRECTORY_GROUP,
+  type ShardStateMachine,
+  ShardValue,
+  stateHash,
+  toBatch,
+} from "@khonsu/cluster/internal";
 import { isKhonsuError } from "@khonsu/core";
 import { DataType } from "@khonsu/core/apache-arrow";
-import { toBatch } from "@khonsu/core/values";
 import { describeRows } from "../../values/read-models.ts";
 import { ensure, SimulationFailure } from "../failure.ts";
 import { groupsOf } from "./surface.ts";

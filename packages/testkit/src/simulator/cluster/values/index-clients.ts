@@ -3,10 +3,10 @@
 // client.
 
 import type { ClusterTransaction, ClusterTransactOptions } from "@khonsu/cluster";
+import type { Rows } from "@khonsu/cluster/internal";
 import { isKhonsuError, rowType } from "@khonsu/core";
 import { Int32, Utf8 } from "@khonsu/core/apache-arrow";
 import { FIRST, LAST } from "@khonsu/core/tables";
-import type { Rows } from "@khonsu/core/values";
 import { ensure } from "../../failure.ts";
 import { Prng } from "../../prng.ts";
 import { UNKNOWN_OUTCOMES } from "../execute.ts";
