@@ -24,7 +24,7 @@ export type { CommitTimestamp } from "./isolation/timestamp.ts";
 export type { KeySelection } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
-export { createdAt, serial, uuid, withDefault } from "./row-codec/column-defaults.ts";
+export { createdAt, serial, uuid, withDefault } from "./schema/column-defaults.ts";
 export {
   type Column,
   type Columns,
@@ -40,7 +40,7 @@ export {
   type ValueOf,
   vector,
   type WithDefault,
-} from "./row-codec/column-types.ts";
+} from "./schema/column-types.ts";
 export type {
   AnyLength,
   BoundOf,
@@ -56,10 +56,10 @@ export type {
   Unchecked,
   UnknownValues,
   ValuesOf,
-} from "./row-codec/index-values.ts";
-export type { PartitionOptions, WantedPartitioning } from "./row-codec/partitioning.ts";
+} from "./schema/index-values.ts";
+export type { PartitionOptions, WantedPartitioning } from "./schema/partitioning.ts";
 export { type Row, RowCodec } from "./row-codec/row-codec.ts";
-export type { SomeRowType } from "./row-codec/row-type.ts";
+export type { SomeRowType } from "./schema/row-type.ts";
 export {
   type IndexColumns,
   type IndexesOn,
@@ -69,7 +69,7 @@ export {
   type RowType,
   type RowTypeOptions,
   rowType,
-} from "./row-codec/row-type.ts";
+} from "./schema/row-type.ts";
 export type {
   Check,
   ColumnDefault,
@@ -82,7 +82,7 @@ export type {
   RuleOptions,
   RuleValue,
   TableRules,
-} from "./row-codec/rules.ts";
+} from "./schema/rules.ts";
 export { type Runtime, systemRuntime } from "./runtime.ts";
 export { MemoryStorage } from "./storage/memory-storage.ts";
 export type {

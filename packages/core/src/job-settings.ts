@@ -6,7 +6,7 @@
  * Both `@khonsu/app` and the restore of `@khonsu/cluster` write them, and neither depends on the other.
  */
 import { Utf8 } from "apache-arrow";
-import { rowType } from "./row-codec/row-type.ts";
+import { rowType } from "./schema/row-type.ts";
 import { isJobTable } from "./system-tables.ts";
 import { andThen, type MaybePromise } from "./transaction/promise.ts";
 import type { TransactionContext } from "./transaction/transaction-context.ts";

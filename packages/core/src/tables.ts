@@ -62,7 +62,7 @@ export {
   verifyReferences,
   type Wait,
 } from "./row-api/transaction-internals.ts";
-export { decimalOfUnits } from "./row-codec/column-types.ts";
+export { decimalOfUnits } from "./schema/column-types.ts";
 export {
   columnsOfKey,
   inferredKey,
@@ -73,39 +73,39 @@ export {
   ownKeyOf,
   plainKeyName,
 } from "./row-codec/composite-key.ts";
-export type { BoundOf, IfUnknown } from "./row-codec/index-values.ts";
-export { ownRowType } from "./row-codec/own-row-type.ts";
+export type { BoundOf, IfUnknown } from "./schema/index-values.ts";
+export { ownRowType } from "./schema/own-row-type.ts";
 export {
   checkPartitionColumns,
   checkPartitionOptions,
   describePartitioning,
   isSamePartitioning,
   withCount,
-} from "./row-codec/partitioning.ts";
+} from "./schema/partitioning.ts";
 export { haveSameValues } from "./row-codec/recode.ts";
 export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
-export type { SomeRowType } from "./row-codec/row-type.ts";
+export type { SomeRowType } from "./schema/row-type.ts";
 export {
   columnsOfCondition,
   NO_RULES,
   rulesIfAny,
   withColumns,
   withReferringColumns,
-} from "./row-codec/rules.ts";
+} from "./schema/rules.ts";
 export { conformGiven } from "./rules/batch-writes.ts";
 export type { CascadeCount } from "./rules/cascade-counts.ts";
-export type { OwnCommit } from "./rules/counter.ts";
+export type { OwnCommit } from "./rules/sequences/counter.ts";
 export { omittedBy } from "./rules/defaults.ts";
 export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
-export { LargestValues } from "./rules/largest-values.ts";
+export { LargestValues } from "./rules/sequences/largest-values.ts";
 export { needsRules } from "./rules/needs-rules.ts";
 export { CheckedBatches } from "./rules/references.ts";
 export type { RowEdit } from "./rules/row-writes.ts";
 export { RuledTable } from "./rules/ruled-table.ts";
-export { carryMarks, restoreMarks } from "./rules/sequence-marks.ts";
-export { Sequences } from "./rules/sequences.ts";
+export { carryMarks, restoreMarks } from "./rules/sequences/sequence-marks.ts";
+export { Sequences } from "./rules/sequences/sequences.ts";
 export { TransactionRules } from "./rules/transaction-rules.ts";
-export { TransactionSequences } from "./rules/transaction-sequences.ts";
+export { TransactionSequences } from "./rules/sequences/transaction-sequences.ts";
 export { RANGES, SEQUENCES } from "./system-tables.ts";
 export {
   decodeTableChange,

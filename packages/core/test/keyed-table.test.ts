@@ -2,7 +2,7 @@
 import { Int16, Int32, Int64, Utf8 } from "apache-arrow";
 import { expect, expectTypeOf, test } from "vitest";
 import { isKhonsuError, Khonsu, KhonsuError, optional, rowType } from "../src/index.ts";
-import { RowType } from "../src/row-codec/row-type.ts";
+import { RowType } from "../src/schema/row-type.ts";
 
 const Flight = rowType({ id: new Int32(), delay: new Int16(), gate: optional(new Utf8()) }, { key: "id" });
 const flight = (id: number, delay = 0, gate: string | null = null) => ({ id, delay, gate });

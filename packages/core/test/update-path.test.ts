@@ -40,7 +40,7 @@ test("the source files that one row update passes through", () => {
       "isolation/growing-list.ts",
       "isolation/timestamp.ts",
       "partition-key.ts",
-      "row-codec/own-row-type.ts",
+      "schema/own-row-type.ts",
       "store/tables/embedded-partitions.ts",
     ],
   });

@@ -4,7 +4,7 @@ import type { PendingRow, RowBuffer } from "../engine/row-buffer.ts";
 import type { Table } from "../engine/table.ts";
 import type { Found } from "../engine/table-reader.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import type { PartitionFilter } from "../table/partition-layout.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";

@@ -4,8 +4,8 @@ import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { KhonsuError } from "../errors.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
 import type { Row } from "../row-codec/row-codec.ts";
-import { RowType, type SomeRowType } from "../row-codec/row-type.ts";
-import { normalRules } from "../row-codec/rule-options.ts";
+import { RowType, type SomeRowType } from "../schema/row-type.ts";
+import { normalRules } from "../schema/rule-options.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { TableDescription } from "../transaction/table-api.ts";
 

@@ -10,7 +10,7 @@ import type { RecordBatch, Schema } from "apache-arrow";
 import { doRowsFit } from "../arrow/schema.ts";
 import type { Savepoints } from "../engine/row-buffer.ts";
 import { tableOfKey } from "../partition-key.ts";
-import type { WantedPartitioning } from "../row-codec/partitioning.ts";
+import type { WantedPartitioning } from "../schema/partitioning.ts";
 import { encodeDefinition, type TableDefinition } from "../table/definition.ts";
 import { layoutOf, type PartitionLayout } from "../table/partition-layout.ts";
 import type { TableChange } from "../table/table-change.ts";

@@ -1,6 +1,6 @@
 import { Dictionary, Field, Float64, Int32, List, Schema, Timestamp, TimeUnit, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
-import { rowType, type SomeRowType } from "../row-codec/row-type.ts";
+import { rowType, type SomeRowType } from "../schema/row-type.ts";
 import { bindingOf } from "./cell-binding.ts";
 
 const Order = rowType({ id: new Int32(), total: new Float64() }, { key: "id" }) as unknown as SomeRowType;

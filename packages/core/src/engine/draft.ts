@@ -19,7 +19,7 @@ import { isNumeric } from "../cells/cell-types.ts";
 import { isKhonsuError } from "../errors.ts";
 import { NONE } from "../isolation/growing-list.ts";
 import { isInferredKey, keyNameAfter, keyNameOf } from "../row-codec/composite-key.ts";
-import { checkedIndex } from "../row-codec/row-type.ts";
+import { checkedIndex } from "../schema/row-type.ts";
 import { appendChunk, appendedChunks } from "../table/chunked-value.ts";
 import { conformBatch, conformWhole } from "../table/conform.ts";
 import { assertKeyedBy, type TableDefinition } from "../table/definition.ts";

@@ -2,7 +2,7 @@ import { Dictionary, Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { inferredKey } from "../row-codec/composite-key.ts";
-import { rowType } from "../row-codec/row-type.ts";
+import { rowType } from "../schema/row-type.ts";
 import { PendingRow, RowBuffer, resolveChanges } from "./row-buffer.ts";
 import { ROW_IDS_MAX, RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";

@@ -18,7 +18,7 @@ import type { RowReads, RowTracker, RowWrites } from "../isolation/row-tracker.t
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, isSameKeyName, keyNameAfter } from "../row-codec/composite-key.ts";
 import { isSameRowKey, keyValueOf, type RowKey } from "../row-codec/row-key.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import { conformColumn } from "../table/conform.ts";
 import { measureSize } from "./capacity.ts";
 import type { ChangeRecord, NewOrder, RowChange, WideColumns } from "./change-record.ts";

@@ -5,7 +5,7 @@
 import { memoize } from "../arrow/memoize.ts";
 import { bindingOf, type CellBinding } from "../engine/cell-binding.ts";
 import { isKhonsuError } from "../errors.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import { hashOfPartitionValue, partitionOfHash } from "../table/partition-hash.ts";
 import { commonPrefix, type PartitionLayout } from "../table/partition-layout.ts";
 import type { RangeOptions } from "../transaction/table-api.ts";

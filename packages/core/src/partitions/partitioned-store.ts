@@ -15,7 +15,7 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import type { Cells } from "../cells/cell.ts";
 import { KhonsuError } from "../errors.ts";
 import { checkKey } from "../key.ts";
-import { checkPartitionColumns } from "../row-codec/partitioning.ts";
+import { checkPartitionColumns } from "../schema/partitioning.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../table/index-range.ts";
 import { layoutOf, notForPartitions, type PartitionLayout } from "../table/partition-layout.ts";

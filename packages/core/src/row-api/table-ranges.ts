@@ -3,7 +3,7 @@
 import type { TableAccess } from "../access/table-access.ts";
 import { bindTable } from "../engine/cell-binding.ts";
 import { batchOfFound, entryOf, type Found } from "../engine/table-reader.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import { encodeCursor } from "../table/cursor.ts";
 import type { Page, RangeOptions, ReadOptions } from "../transaction/table-api.ts";
 import {

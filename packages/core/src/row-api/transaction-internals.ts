@@ -6,7 +6,7 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { ListOptions, StoredKey, TableSummary } from "../access/table-listing.ts";
-import type { TableRules } from "../row-codec/rules.ts";
+import type { TableRules } from "../schema/rules.ts";
 import type { TransactionRules } from "../rules/transaction-rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";

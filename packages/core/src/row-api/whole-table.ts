@@ -13,7 +13,7 @@ import { NO_SAVEPOINTS, RowBuffer } from "../engine/row-buffer.ts";
 import { batchOfValue, NEWEST, tableBy } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { Row } from "../row-codec/row-codec.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import { DEFAULT_POLICY } from "../transaction/options.ts";
 import type { RowTableContext } from "../transaction/table-api.ts";
 import type { MergeOptions, TransactionContext } from "../transaction/transaction-context.ts";

@@ -10,7 +10,7 @@ import { isSameKey } from "../arrow/key-value.ts";
 import type { Cell, CellRow, Cells } from "../cells/cell.ts";
 import { cellTypeOf } from "../cells/cell-types.ts";
 import { PendingRow } from "../engine/row-buffer.ts";
-import type { Reference } from "../row-codec/rules.ts";
+import type { Reference } from "../schema/rules.ts";
 import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import { childrenOf, type Obligations, referencesTo } from "./references.ts";
 import { policyFor, type RuleStore } from "./rule-store.ts";

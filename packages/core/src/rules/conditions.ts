@@ -6,7 +6,7 @@ import { typeText } from "../arrow/type-text.ts";
 import type { Cells } from "../cells/cell.ts";
 import { cellTypeOf } from "../cells/cell-types.ts";
 import { comparableOf, type Measure, measureOf } from "../engine/cells/constants.ts";
-import type { Check, Comparison, RuleValue } from "../row-codec/rules.ts";
+import type { Check, Comparison, RuleValue } from "../schema/rules.ts";
 import { compareValues, type SortValue } from "../table/sort-value.ts";
 
 /** Null stands for unknown. A cell that the row lacks is null. */

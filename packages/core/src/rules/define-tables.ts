@@ -1,6 +1,6 @@
 import type { Row } from "../row-codec/row-codec.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
-import type { DefaultOptions, TableRules } from "../row-codec/rules.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
+import type { DefaultOptions, TableRules } from "../schema/rules.ts";
 import type { TransactionContext } from "../transaction/transaction-context.ts";
 
 /** The defaults of a row type, as `defineTable` takes them without one. @internal */

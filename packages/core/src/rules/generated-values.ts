@@ -7,7 +7,7 @@ import { integerKey } from "../arrow/key-value.ts";
 import { holdsText, uuidOfDigits } from "../arrow/text-types.ts";
 import { byteString, type Cell } from "../cells/cell.ts";
 import { cellOfConstant, measureOf, valueType } from "../engine/cells/constants.ts";
-import type { ColumnDefault } from "../row-codec/rules.ts";
+import type { ColumnDefault } from "../schema/rules.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -8,8 +8,8 @@
  * version of a program keeps running while the next one changes the table (TB-12).
  */
 import { KhonsuError } from "../errors.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
-import { columnsOfCondition, NO_RULES, type Reference } from "../row-codec/rules.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
+import { columnsOfCondition, NO_RULES, type Reference } from "../schema/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 
 /** Whether the row type has a unique index, a check or a reference. */

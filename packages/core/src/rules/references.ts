@@ -10,7 +10,7 @@ import type { TableMetadata } from "../access/table-metadata.ts";
 import { type CellRow, type Cells, withMissingCells } from "../cells/cell.ts";
 import { cellsOf } from "../engine/table-reader.ts";
 import type { KhonsuError } from "../errors.ts";
-import type { Reference } from "../row-codec/rules.ts";
+import type { Reference } from "../schema/rules.ts";
 import { firstWith } from "../table/index-range.ts";
 import { andThen } from "../transaction/promise.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";

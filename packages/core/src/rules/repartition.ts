@@ -11,7 +11,7 @@ import {
   type Partitioning,
   type WantedPartitioning,
   withCount,
-} from "../row-codec/partitioning.ts";
+} from "../schema/partitioning.ts";
 import { type AlterOptions, definitionRefusal } from "../table/table-change.ts";
 import { guardedRows, type RuleStore } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";

@@ -10,7 +10,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { withCount } from "../row-codec/partitioning.ts";
+import { withCount } from "../schema/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import {
   type Check,
@@ -21,7 +21,7 @@ import {
   type TableRules,
   withColumns,
   withReferringColumns,
-} from "../row-codec/rules.ts";
+} from "../schema/rules.ts";
 import type { IndexDefinition, TableDefinition } from "../table/definition.ts";
 import {
   type Alter,
@@ -33,12 +33,12 @@ import {
   type Wanted,
 } from "../table/table-change.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
-import { largestOf } from "./largest-values.ts";
+import { largestOf } from "./sequences/largest-values.ts";
 import { referencesTo, verifyRows } from "./references.ts";
 import { alterPartitioning, refuseOtherPartitioning, repartition } from "./repartition.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";
-import { newSequenceId } from "./sequence-marks.ts";
+import { newSequenceId } from "./sequences/sequence-marks.ts";
 
 const NO_COLUMNS = new Schema([]);
 

@@ -9,7 +9,7 @@ import { type ConflictPolicy, failOnConflict } from "../transaction/conflict-pol
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { CascadeCounts } from "./cascade-counts.ts";
 import { RuledTable, type SequenceFiller } from "./ruled-table.ts";
-import type { Span } from "./value-spans.ts";
+import type { Span } from "./sequences/value-spans.ts";
 
 /** The sequences as one transaction uses them. @internal */
 export interface SequenceUse {

@@ -13,21 +13,21 @@ import { tableLayoutOf } from "../engine/table-layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { tableOfKey } from "../partition-key.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
-import type { SomeRowType } from "../row-codec/row-type.ts";
+import type { SomeRowType } from "../schema/row-type.ts";
 import {
   type ColumnDefault,
   columnsOfCondition,
   NO_RULES,
   type Reference,
   type TableRules,
-} from "../row-codec/rules.ts";
+} from "../schema/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
 import { definitionRefusal, SQL_HIDDEN } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
-import type { Sequence } from "./counter.ts";
+import type { Sequence } from "./sequences/counter.ts";
 import { generatorOf } from "./generated-values.ts";
-import { isRaisedFromStart } from "./sequence-marks.ts";
+import { isRaisedFromStart } from "./sequences/sequence-marks.ts";
 
 /** The default of a column. */
 export type Filler = ValueFiller | SequenceFiller;

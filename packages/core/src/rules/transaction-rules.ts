@@ -24,8 +24,8 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
 import { type CascadeCount, CascadeCounts } from "./cascade-counts.ts";
 import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
-import { drawFree, skipTaken } from "./free-values.ts";
-import { largestIn, largestStored } from "./largest-values.ts";
+import { drawFree, skipTaken } from "./sequences/free-values.ts";
+import { largestIn, largestStored } from "./sequences/largest-values.ts";
 import { type Obligation, Obligations } from "./references.ts";
 import {
   addRow,

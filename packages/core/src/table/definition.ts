@@ -4,9 +4,9 @@ import { memoize } from "../arrow/memoize.ts";
 import { KhonsuError } from "../errors.ts";
 import { tableOfKey } from "../partition-key.ts";
 import { columnsOfKey, isSameKeyName } from "../row-codec/composite-key.ts";
-import { isPartitionCount, type Partitioning } from "../row-codec/partitioning.ts";
-import { normalRules } from "../row-codec/rule-options.ts";
-import { hasSetNull, type TableRules } from "../row-codec/rules.ts";
+import { isPartitionCount, type Partitioning } from "../schema/partitioning.ts";
+import { normalRules } from "../schema/rule-options.ts";
+import { hasSetNull, type TableRules } from "../schema/rules.ts";
 
 export interface IndexDefinition {
   readonly name: string;

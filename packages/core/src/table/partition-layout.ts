@@ -8,7 +8,7 @@ import { pushRange, type RowRange } from "../arrow/ranges.ts";
 import { KhonsuError } from "../errors.ts";
 import { isPartitionKey, partitionKeys } from "../partition-key.ts";
 import { columnsOfKey, splitKey } from "../row-codec/composite-key.ts";
-import { isSamePartitioning, type Partitioning } from "../row-codec/partitioning.ts";
+import { isSamePartitioning, type Partitioning } from "../schema/partitioning.ts";
 import type { RowKey } from "../row-codec/row-key.ts";
 import { constraintViolated, PRIMARY_KEY, type TableDefinition } from "./definition.ts";
 import type { IndexRange } from "./index-range.ts";

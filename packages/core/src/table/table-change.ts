@@ -16,11 +16,11 @@ import {
   type PartitionOptions,
   partitioningOfOptions,
   type WantedPartitioning,
-} from "../row-codec/partitioning.ts";
+} from "../schema/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
-import { checkedIndex, type IndexOptions, type SomeRowType } from "../row-codec/row-type.ts";
-import { normalRules, rulesOfOptions } from "../row-codec/rule-options.ts";
-import { type DefaultOptions, type RuleOptions, rulesIfAny, type TableRules } from "../row-codec/rules.ts";
+import { checkedIndex, type IndexOptions, type SomeRowType } from "../schema/row-type.ts";
+import { normalRules, rulesOfOptions } from "../schema/rule-options.ts";
+import { type DefaultOptions, type RuleOptions, rulesIfAny, type TableRules } from "../schema/rules.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type IndexDefinition, isNames, keyMismatch, type TableDefinition } from "./definition.ts";
 import { keyColumnIndex } from "./key-column.ts";

@@ -8,8 +8,8 @@ import type {
   IndexValues,
   TableValues,
   Unchecked,
-} from "../row-codec/index-values.ts";
-import type { TableRules } from "../row-codec/rules.ts";
+} from "../schema/index-values.ts";
+import type { TableRules } from "../schema/rules.ts";
 import type { MaybePromise } from "./promise.ts";
 
 /** New values for some columns of a row, other than its key. Undefined leaves a column unchanged. */

@@ -11,8 +11,8 @@ import * as core from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/ipc/ipc.ts";
 import { batchForIpc } from "../../src/ipc/ipc-input.ts";
 import { writeStream } from "../../src/ipc/stream-writer.ts";
-import { ownRowType } from "../../src/row-codec/own-row-type.ts";
-import { RowType, type SomeRowType } from "../../src/row-codec/row-type.ts";
+import { ownRowType } from "../../src/schema/own-row-type.ts";
+import { RowType, type SomeRowType } from "../../src/schema/row-type.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
 const other = secondCopy<{ arrow: typeof arrow; core: typeof core }>(

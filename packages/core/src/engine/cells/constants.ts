@@ -4,7 +4,7 @@ import { integerKey, type KeyValue } from "../../arrow/key-value.ts";
 import { canonicalUuid, holdsText, holdsUuidBytes, textTypeOf } from "../../arrow/text-types.ts";
 import { byteString, type Cell, cellOfText } from "../../cells/cell.ts";
 import { cellTypeOf } from "../../cells/cell-types.ts";
-import type { RuleValue } from "../../row-codec/rules.ts";
+import type { RuleValue } from "../../schema/rules.ts";
 
 /** Values of one kind can be compared. `units` of the stored integer make a 1, a day or a second. */
 export type Measure =

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Random } from "../../../../testkit/src/values/random.ts";
 import { bytesOfCell } from "../../cells/cell.ts";
-import { decimal } from "../../row-codec/column-types.ts";
+import { decimal } from "../../schema/column-types.ts";
 import { cellOfDecimal, decimalOfCell } from "./decimal-text.ts";
 
 test("the direct conversions of decimals equal the general ones, or decline", () => {

@@ -3,7 +3,7 @@ import { Int32, Utf8 } from "apache-arrow";
 import { expect, test } from "vitest";
 import { joinKey, keyNameOf } from "../../row-codec/composite-key.ts";
 import { compositeKeyOf } from "../../row-codec/row-key.ts";
-import { rowType } from "../../row-codec/row-type.ts";
+import { rowType } from "../../schema/row-type.ts";
 import { comparePrefixes } from "../../table/sort-value.ts";
 import { RowStore } from "../rows/row-store.ts";
 import { Table } from "../table.ts";

@@ -11,7 +11,7 @@ import { writeConflict } from "../../isolation/commit-conflict.ts";
 import type { HandleStore } from "../../row-api/keyed-table.ts";
 import { keyNameAfter } from "../../row-codec/composite-key.ts";
 import type { Row } from "../../row-codec/row-codec.ts";
-import type { SomeRowType } from "../../row-codec/row-type.ts";
+import type { SomeRowType } from "../../schema/row-type.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
 import type { TableDefinition } from "../../table/definition.ts";
 import type { PartitionLayout } from "../../table/partition-layout.ts";

@@ -23,7 +23,7 @@ import type { Version } from "../../isolation/version-chain.ts";
 import { WriteEntry } from "../../isolation/write-set.ts";
 import { columnsOfKey, isSameKeyName } from "../../row-codec/composite-key.ts";
 import { isSameRowKey, keyValueOf, type RowKey } from "../../row-codec/row-key.ts";
-import type { SomeRowType } from "../../row-codec/row-type.ts";
+import type { SomeRowType } from "../../schema/row-type.ts";
 import { keyMismatch } from "../../table/definition.ts";
 import { FIRST, type IndexQuery, type IndexRange, LAST, rangeRead } from "../../table/index-range.ts";
 import {

@@ -4,16 +4,16 @@
  * value was written, or beside a client of an earlier release.
  */
 
-import { each, type Flow, wait } from "../access/flow.ts";
-import { typeText } from "../arrow/type-text.ts";
-import type { Cells } from "../cells/cell.ts";
-import { ROW_WRITES_MAX } from "../engine/batch-rows.ts";
-import { KhonsuError } from "../errors.ts";
-import { orderedName } from "../table/index-range.ts";
-import type { SortValue } from "../table/sort-value.ts";
+import { each, type Flow, wait } from "../../access/flow.ts";
+import { typeText } from "../../arrow/type-text.ts";
+import type { Cells } from "../../cells/cell.ts";
+import { ROW_WRITES_MAX } from "../../engine/batch-rows.ts";
+import { KhonsuError } from "../../errors.ts";
+import { orderedName } from "../../table/index-range.ts";
+import type { SortValue } from "../../table/sort-value.ts";
 import { largestAfter } from "./largest-values.ts";
-import type { RuleStore } from "./rule-store.ts";
-import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
+import type { RuleStore } from "../rule-store.ts";
+import type { RuledTable, SequenceFiller } from "../ruled-table.ts";
 
 /** A client looks up this many ranges of an index for a batch. The commit refuses any other duplicate. */
 const RANGES_MAX = 256;

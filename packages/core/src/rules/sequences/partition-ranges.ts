@@ -14,10 +14,10 @@
  * An explicit value may lie in the range of any partition, and raises the mark of that one (TB-32). Ranges
  * never change their owners, so what a process has learned of them stays true.
  */
-import { each, type Flow, wait } from "../access/flow.ts";
-import { RANGES } from "../system-tables.ts";
-import { PartitionLayout } from "../table/partition-layout.ts";
-import { silence } from "../transaction/operation-queue.ts";
+import { each, type Flow, wait } from "../../access/flow.ts";
+import { RANGES } from "../../system-tables.ts";
+import { PartitionLayout } from "../../table/partition-layout.ts";
+import { silence } from "../../transaction/operation-queue.ts";
 import { type BlockRequest, Counter, type OwnCommit, type Sequence } from "./counter.ts";
 import {
   addRange,

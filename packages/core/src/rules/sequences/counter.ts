@@ -3,10 +3,10 @@
  * commits of their own, each of which raises the mark, and then gives the values out from memory. An explicit
  * value above the mark reserves the block that follows it, so ascending ones seldom need a commit.
  */
-import { type Flow, run, wait } from "../access/flow.ts";
-import { silence } from "../transaction/operation-queue.ts";
-import { andThen, type MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext } from "../transaction/transaction-context.ts";
+import { type Flow, run, wait } from "../../access/flow.ts";
+import { silence } from "../../transaction/operation-queue.ts";
+import { andThen, type MaybePromise } from "../../transaction/promise.ts";
+import type { TransactionContext } from "../../transaction/transaction-context.ts";
 import { type Block, type Reservation, recordRaise, type SizeAt, wasRaised } from "./sequence-marks.ts";
 
 /**

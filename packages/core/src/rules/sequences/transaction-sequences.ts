@@ -5,20 +5,20 @@
  * conflict over it.
  */
 import type { RecordBatch } from "apache-arrow";
-import { each, type Flow, run, wait } from "../access/flow.ts";
-import type { TableStore } from "../access/table-store.ts";
-import type { KeyValue } from "../arrow/key-value.ts";
-import type { Cells } from "../cells/cell.ts";
-import { partitionNameOf } from "../partition-key.ts";
-import { SEQUENCES } from "../system-tables.ts";
-import { layoutOf } from "../table/partition-layout.ts";
-import { andThen, type MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext } from "../transaction/transaction-context.ts";
+import { each, type Flow, run, wait } from "../../access/flow.ts";
+import type { TableStore } from "../../access/table-store.ts";
+import type { KeyValue } from "../../arrow/key-value.ts";
+import type { Cells } from "../../cells/cell.ts";
+import { partitionNameOf } from "../../partition-key.ts";
+import { SEQUENCES } from "../../system-tables.ts";
+import { layoutOf } from "../../table/partition-layout.ts";
+import { andThen, type MaybePromise } from "../../transaction/promise.ts";
+import type { TransactionContext } from "../../transaction/transaction-context.ts";
 import type { Counter, OwnCommit, Sequence } from "./counter.ts";
 import { largestIn, largestOf, raises } from "./largest-values.ts";
 import type { PartitionRanges } from "./partition-ranges.ts";
-import type { RuleStore, SequenceUse } from "./rule-store.ts";
-import type { RuledTable, SequenceFiller } from "./ruled-table.ts";
+import type { RuleStore, SequenceUse } from "../rule-store.ts";
+import type { RuledTable, SequenceFiller } from "../ruled-table.ts";
 import { raisedMarks } from "./sequence-marks.ts";
 import type { Sequences } from "./sequences.ts";
 import { type Span, ValueSpans } from "./value-spans.ts";

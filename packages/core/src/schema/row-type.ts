@@ -15,7 +15,7 @@ import {
   toStored,
   type ValueOf,
 } from "./column-types.ts";
-import { joinKey, keyNameOf } from "./composite-key.ts";
+import { joinKey, keyNameOf } from "../row-codec/composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
 import {
   checkPartitionColumns,
@@ -23,13 +23,13 @@ import {
   partitioningOfOptions,
   type WantedPartitioning,
 } from "./partitioning.ts";
-import { type PlainKeyReader, plainKeyReader } from "./plain-columns.ts";
+import { type PlainKeyReader, plainKeyReader } from "../row-codec/plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
-import { RowCodec } from "./row-codec.ts";
-import type { RowFormat } from "./row-format.ts";
+import { RowCodec } from "../row-codec/row-codec.ts";
+import type { RowFormat } from "../row-codec/row-format.ts";
 import { rulesOfOptions } from "./rule-options.ts";
 import { columnsOfCondition, type RuleOptions, type TableRules } from "./rules.ts";
-import { type StoredRow, storedRowsOf } from "./stored-rows.ts";
+import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
 
 /** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns

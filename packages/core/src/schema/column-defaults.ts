@@ -13,7 +13,7 @@ import {
   type ValueOf,
   type WithDefault,
 } from "./column-types.ts";
-import type { Row } from "./row-codec.ts";
+import type { Row } from "../row-codec/row-codec.ts";
 import { RowType } from "./row-type.ts";
 import type { RuleValue } from "./rules.ts";
 

@@ -3,11 +3,11 @@
  * reserved or written. Marks only rise: a sequence that is set to a lower value gets a new id.
  */
 import { Float64, type RecordBatch, Utf8 } from "apache-arrow";
-import { rowType } from "../row-codec/row-type.ts";
-import type { TableRules } from "../row-codec/rules.ts";
-import { SEQUENCES } from "../system-tables.ts";
-import { andThen, type MaybePromise } from "../transaction/promise.ts";
-import type { TransactionContext } from "../transaction/transaction-context.ts";
+import { rowType } from "../../schema/row-type.ts";
+import type { TableRules } from "../../schema/rules.ts";
+import { SEQUENCES } from "../../system-tables.ts";
+import { andThen, type MaybePromise } from "../../transaction/promise.ts";
+import type { TransactionContext } from "../../transaction/transaction-context.ts";
 
 export const SequenceMark = rowType({ id: new Utf8(), next: new Float64() }, { key: "id" });
 

@@ -1,15 +1,15 @@
 /** Finds the largest value of a column that a sequence has to pass (TB-28). */
 import type { RecordBatch } from "apache-arrow";
-import { type Flow, wait } from "../access/flow.ts";
-import type { CellRow, Cells } from "../cells/cell.ts";
-import { cellTypeOf } from "../cells/cell-types.ts";
-import { cellsOf } from "../engine/table-reader.ts";
-import { type Bound, FIRST, type IndexQuery, LAST } from "../table/index-range.ts";
-import { layoutOf } from "../table/partition-layout.ts";
-import type { SortValue } from "../table/sort-value.ts";
+import { type Flow, wait } from "../../access/flow.ts";
+import type { CellRow, Cells } from "../../cells/cell.ts";
+import { cellTypeOf } from "../../cells/cell-types.ts";
+import { cellsOf } from "../../engine/table-reader.ts";
+import { type Bound, FIRST, type IndexQuery, LAST } from "../../table/index-range.ts";
+import { layoutOf } from "../../table/partition-layout.ts";
+import type { SortValue } from "../../table/sort-value.ts";
 import type { Sequence } from "./counter.ts";
-import { type RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
-import type { IndexPart, RuledTable, SequenceFiller } from "./ruled-table.ts";
+import { type RuleStore, type SequenceUse, tableIn } from "../rule-store.ts";
+import type { IndexPart, RuledTable, SequenceFiller } from "../ruled-table.ts";
 import { ValueSpans } from "./value-spans.ts";
 
 /** A client that searches a table holds this many of its rows at a time. */

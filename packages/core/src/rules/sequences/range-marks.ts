@@ -3,10 +3,10 @@
  * and a mark of its own in its shard. A row among the marks of the tables names the owner of each range.
  */
 import { Float64, Utf8 } from "apache-arrow";
-import { partitionKey } from "../partition-key.ts";
-import { rowType } from "../row-codec/row-type.ts";
-import { RANGES, SEQUENCES } from "../system-tables.ts";
-import type { TransactionContext } from "../transaction/transaction-context.ts";
+import { partitionKey } from "../../partition-key.ts";
+import { rowType } from "../../schema/row-type.ts";
+import { RANGES, SEQUENCES } from "../../system-tables.ts";
+import type { TransactionContext } from "../../transaction/transaction-context.ts";
 import type { BlockRequest } from "./counter.ts";
 import { advanceMark, type Reservation, SequenceMark, type SizeAt } from "./sequence-marks.ts";
 
