@@ -62,7 +62,7 @@ export {
   type ClusterTransactOptions,
   ClusterWatch,
   type ClusterWatchOptions,
-  type LoadOptions,
+  type TransferOptions,
   type SessionPosition,
   Upload,
   type UploadOptions,

@@ -46,7 +46,7 @@ export { CellTable } from "./row-api/cell-table.ts";
 export { checkRow, type HandleStore } from "./row-api/keyed-table.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export {
-  type LoadOptions,
+  type TransferOptions,
   loadRows,
   orEmpty,
   type StagedRows,

@@ -25,7 +25,7 @@ import { TYPE_CASES } from "../../testkit/src/values/types.ts";
 import { copyBits, isBitSet } from "../src/arrow/bitmap.ts";
 import { concatBatches } from "../src/arrow/concat.ts";
 import { copyBytes } from "../src/arrow/copy-buffers.ts";
-import { Column } from "../src/engine/rows/column.ts";
+import { ChunkColumn } from "../src/engine/rows/column.ts";
 import { PatchedColumn } from "../src/engine/rows/patched-column.ts";
 import { RowStore } from "../src/engine/rows/row-store.ts";
 import { Khonsu, optional, rowType } from "../src/index.ts";
@@ -64,7 +64,7 @@ async function fill(db: Khonsu, kind: Kind) {
 test.each(Object.keys(KINDS) as Kind[])("a %s column is converted only after many writes", async (kind) => {
   await using db = await Khonsu.open();
   const { put, check } = await fill(db, kind);
-  using copy = vi.spyOn(Column.prototype, "copy");
+  using copy = vi.spyOn(ChunkColumn.prototype, "copy");
   for (const [n, id] of [4095, 7, 7, 8, 4200].entries()) await put(id, n);
   await check();
   expect(copy).not.toHaveBeenCalled();
@@ -184,7 +184,7 @@ test("a chunk with a dictionary converts its other columns once", () => {
   const batch = Item.toBatch([{ id: 0, kind: "a", value: [1] }]);
   const rows = new RowStore(batch);
   rows.insert(0, rows.cellsOf(batch, 0));
-  using toArrow = vi.spyOn(Column.prototype, "toArrow");
+  using toArrow = vi.spyOn(ChunkColumn.prototype, "toArrow");
   for (let n = 0; n < 3; n++) expect(Item.rows(rows.batchOfChunk(rows.chunkOf(0)))).toEqual(Item.rows(batch));
   expect(toArrow).toHaveBeenCalledOnce();
 });

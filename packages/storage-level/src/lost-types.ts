@@ -5,7 +5,7 @@
 
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { columnsWithLostTypes, typeText } from "@khonsu/core/internal";
-import { layoutOf, ownSchema } from "@khonsu/core/values";
+import { bufferLayoutOf, ownSchema } from "@khonsu/core/values";
 import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
 import { corrupt, quoted } from "./failures.ts";
 import type { SchemaMessages } from "./schema-table.ts";
@@ -37,7 +37,7 @@ export class KeySchemas implements SchemaMessages {
   checkWidths({ data, numRows, schema }: RecordBatch): void {
     if (this.#given === undefined) return;
     for (const [i, { type, values, stride }] of data.children.entries()) {
-      if (layoutOf(type) !== "fixed") continue;
+      if (bufferLayoutOf(type) !== "fixed") continue;
       const bytes = numRows * stride * values.BYTES_PER_ELEMENT;
       // A buffer is padded to a multiple of 8 bytes.
       if (values.byteLength === Math.ceil(bytes / 8) * 8) continue;

@@ -12,7 +12,7 @@ import {
   internalsOf,
   isPartitionKey,
   isSamePartitioning,
-  type LoadOptions,
+  type TransferOptions,
   loadRows,
   type StagedRows,
   stageRows,
@@ -79,7 +79,7 @@ export class StagedPartitions implements AsyncDisposable {
     }
   }
 
-  async writeIn(tx: TransactionContext, options: LoadOptions): Promise<void> {
+  async writeIn(tx: TransactionContext, options: TransferOptions): Promise<void> {
     for (const staged of this.#staged) await staged.writeIn(tx, options);
   }
 
@@ -103,7 +103,7 @@ export async function restoreMarker(
   tx: TransactionContext,
   { definition, layout, schema }: PartitionedTable,
   kept: StagedPartitions,
-  options: LoadOptions,
+  options: TransferOptions,
 ): Promise<void> {
   await keepMarks(tx, layout.table, definition);
   await loadRows(tx, layout.table, emptyBatchOf(schema), options);

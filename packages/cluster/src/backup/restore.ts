@@ -9,7 +9,7 @@
 import type { TransactionContext } from "@khonsu/core";
 import { isJobTable, isKeyOfJobs } from "@khonsu/core/internal";
 import {
-  type LoadOptions,
+  type TransferOptions,
   loadRows,
   restoreMarks,
   SEQUENCES,
@@ -161,7 +161,7 @@ export interface RestoreTarget {
   readonly plan: RestorePlan;
   /** Unless this is set, the transactions that write jobs also pause them (AP-54). */
   readonly runsJobs: boolean;
-  howToWrite(definition: TableDefinition | undefined): LoadOptions;
+  howToWrite(definition: TableDefinition | undefined): TransferOptions;
   /** Whether an earlier run has committed the next part, which then needs no upload. */
   isNextPartDone?(): boolean;
   commit(part: {
@@ -273,6 +273,6 @@ async function converted(plan: RestorePlan, value: SmallValue): Promise<SmallVal
  * Two transactions with the same key write the same rows, so that either may win. This happens after an
  * unknown outcome. The cluster has no other definitions, so a plain write is enough for an undeclared value.
  */
-function howToWrite(definition: TableDefinition | undefined): LoadOptions {
+function howToWrite(definition: TableDefinition | undefined): TransferOptions {
   return { mode: definition === undefined ? "write" : "replace", definition, onConflict: "replace" };
 }

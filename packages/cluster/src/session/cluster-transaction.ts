@@ -30,7 +30,7 @@ import {
   checkTableKey,
   isGuarded,
   type ListOptions,
-  type LoadOptions,
+  type TransferOptions,
   layoutOf,
   listWithPartitions,
   loadRows,
@@ -353,7 +353,7 @@ export class ClusterTransaction
    * @throws the same errors as `write`; ClusterError `KHONSU_UPLOAD_LOST` if the upload was committed,
    * disposed of or lost
    */
-  load(upload: Upload, options: LoadOptions = {}): void {
+  load(upload: Upload, options: TransferOptions = {}): void {
     const { key, batch, sent } = upload;
     const state = this.#state;
     checkLoadOptions(options);

@@ -8,7 +8,7 @@
  */
 
 export type { Consistency } from "@khonsu/core";
-export type { LoadOptions } from "@khonsu/core/tables";
+export type { TransferOptions } from "@khonsu/core/tables";
 export type { ClusterTransactOptions } from "./attempts.ts";
 export { ClusterSession } from "./cluster-session.ts";
 export { type ClusterIndex, ClusterTable } from "./cluster-table.ts";

@@ -13,7 +13,7 @@ import {
   writeNaN,
 } from "@khonsu/core/internal";
 import { cellTypeOf } from "@khonsu/core/tables";
-import { layoutOf } from "@khonsu/core/values";
+import { bufferLayoutOf } from "@khonsu/core/values";
 
 /** Whether a decoded value other than null is a cell that a column without children stores unchanged. */
 export function isStoredAsIs(type: CellType, cell: Cell): boolean {
@@ -69,7 +69,7 @@ function shapeOf(type: DataType, dictionaryIds: Set<number>): Shape | undefined 
   if (shapes.includes(undefined)) return undefined;
   const paddings = fields.map((field, i) => withNulls(field, shapes[i]!));
   const width = shapes.reduce((sum, shape) => sum + shape!.width, 0);
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "struct":
       return structShape(paddings, width);
     case "list":
@@ -79,7 +79,7 @@ function shapeOf(type: DataType, dictionaryIds: Set<number>): Shape | undefined 
       const cells = cellTypeOf(type);
       const paddingOf = (cell: Cell) => (isStoredAsIs(cells, cell) ? 0 : UNFIT);
       return {
-        width: layoutOf(type) === "fixed" ? Math.max(1, new Data(type, 0, 0, 0).stride) : 1,
+        width: bufferLayoutOf(type) === "fixed" ? Math.max(1, new Data(type, 0, 0, 0).stride) : 1,
         paddingOf,
       };
     }

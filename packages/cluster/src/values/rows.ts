@@ -15,7 +15,7 @@ import {
   type ChangeRecord,
   cellsOf,
   continueHistory,
-  countRows,
+  countInRange,
   Draft,
   deletionsOf,
   entryOf,
@@ -32,7 +32,7 @@ import {
   NEWEST,
   OFFSET_MAX,
   PendingRow,
-  type PlainValue,
+  type BatchValue,
   plainSize,
   preparingCopies,
   type Replaced,
@@ -390,7 +390,7 @@ export class Rows implements RowTable {
    *
    * @internal
    */
-  replacedBy(rows: PlainValue | Rows, name: string): PlainValue | Rows {
+  replacedBy(rows: BatchValue | Rows, name: string): BatchValue | Rows {
     const given = rows instanceof Rows ? rows.#revision.current() : rows;
     const result = replaceRows(this.#revision.table, given, name);
     return result === given ? rows : Rows.of(result as Table).verify(name);
@@ -650,7 +650,7 @@ export class Rows implements RowTable {
    */
   count(range: IndexRange, name: string, buffer?: RowBuffer): number {
     const reader = this.reader(name, buffer);
-    return countRows(reader, ...checkedRange(reader.table, range));
+    return countInRange(reader, ...checkedRange(reader.table, range));
   }
 
   /**

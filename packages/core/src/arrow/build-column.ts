@@ -16,7 +16,7 @@ import {
 import { newBitmap, setBit } from "./bitmap.ts";
 import { type BufferArray, build, newArray } from "./build-data.ts";
 import { assertAddressable } from "./copy-buffers.ts";
-import { hasLargeOffsets, INLINE_BYTES, layoutOf, VIEW_BYTES } from "./layout.ts";
+import { hasLargeOffsets, INLINE_BYTES, bufferLayoutOf, VIEW_BYTES } from "./layout.ts";
 
 const NO_BITMAP = new Uint8Array(0);
 
@@ -103,7 +103,7 @@ export function joinBytes(
 /** A text or binary column, with offsets or with views. The bytes are copied. */
 export function bytesColumn(type: DataType, pieces: Pieces): Data {
   const [offsets, values] = joinBytes(type, pieces);
-  if (layoutOf(type) === "view") return viewColumn(type, pieces, offsets as Int32Array, values);
+  if (bufferLayoutOf(type) === "view") return viewColumn(type, pieces, offsets as Int32Array, values);
   return columnWith(type, pieces, { offsets, values });
 }
 
@@ -133,7 +133,7 @@ export function viewColumn(
  * @param items those of all rows. A null row has none, except in a list of fixed size.
  */
 export function listColumn(type: DataType, rows: readonly Run[], items: Data): Data {
-  const buffers = layoutOf(type) === "list" ? { offsets: offsetsOf(type, lengthsOf(rows)) } : {};
+  const buffers = bufferLayoutOf(type) === "list" ? { offsets: offsetsOf(type, lengthsOf(rows)) } : {};
   return columnWith(type, rows, buffers, { children: [items] });
 }
 
@@ -159,7 +159,7 @@ export function unionColumn<T>(
   rows: readonly (readonly [member: number, value: T])[],
   columnOf: (member: number, values: (T | null)[]) => Data,
 ): Data {
-  const isDense = layoutOf(type) === "dense-union";
+  const isDense = bufferLayoutOf(type) === "dense-union";
   const parts = type.children.map(() => new Array<T | null>(isDense ? 0 : rows.length).fill(null));
   const typeIds = new Int8Array(rows.length);
   const offsets = new Int32Array(rows.length);

@@ -26,7 +26,7 @@ import {
 
 import { indexTypeFor, withChildFields, withDictionaryTypes } from "./dictionaries/index-types.ts";
 import { UsedValues } from "./dictionaries/used-dictionaries.ts";
-import { childTypes, layoutOf, strideOf } from "./layout.ts";
+import { childTypes, bufferLayoutOf, strideOf } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows, wholeRanges } from "./ranges.ts";
 
 /** New columns. A field differs from the requested one only if its dictionary needs wider indices. */
@@ -91,7 +91,7 @@ function gather(
 ): Data {
   const length = countRows(ranges);
   const rows: SourceRows = { sources, ranges, length };
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (layout === "null") return new Data(type, 0, length, length);
   // A union has no validity bitmap.
   const { bitmap, nullCount } = DataType.isUnion(type) ? { nullCount: -1 } : gatherValidity(rows);

@@ -7,7 +7,7 @@
 import { type Data, type DataType, type Dictionary, Precision, Type, type Vector } from "apache-arrow";
 import { uint16ToFloat64 } from "apache-arrow/util/math";
 import { isBitSet } from "./bitmap.ts";
-import { layoutOf } from "./layout.ts";
+import { bufferLayoutOf } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { bytesAt } from "./read-column.ts";
 import { shortText } from "./short-text.ts";
@@ -27,7 +27,7 @@ export type KeyReader = (row: number) => KeyValue | null;
 
 /** Whether values of the type can be compared: all scalars, and dictionaries of scalars. */
 export function isKeyType(type: DataType): boolean {
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "null":
     case "bits":
     case "fixed":
@@ -51,7 +51,7 @@ export function keyReader(data: Data): KeyReader {
 }
 
 function valueReader(data: Data): KeyReader {
-  switch (layoutOf(data.type)) {
+  switch (bufferLayoutOf(data.type)) {
     case "null":
       return () => null;
     case "bits":

@@ -77,7 +77,7 @@ const LAYOUTS: ReadonlyMap<Type, Layout> = new Map<Type, Layout>([
  * @throws KhonsuError `KHONSU_UNSUPPORTED_TYPE` for a type that apache-arrow 21 does not have
  * @internal
  */
-export function layoutOf(type: DataType): Layout {
+export function bufferLayoutOf(type: DataType): Layout {
   if (type.typeId === Type.Union)
     return (type as Union).mode === UnionMode.Dense ? "dense-union" : "sparse-union";
   const layout = LAYOUTS.get(type.typeId);

@@ -3,7 +3,7 @@
  * dictionary values, so replicas that store the same rows differently split them identically.
  */
 import { type Data, DataType, type RecordBatch, type Union } from "apache-arrow";
-import { layoutOf, strideOf } from "./layout.ts";
+import { bufferLayoutOf, strideOf } from "./layout.ts";
 import { dictionaryIdentities, type Identity } from "./value-identity.ts";
 
 /** Consecutive rows of a batch, and their logical size in bytes. @internal */
@@ -65,7 +65,7 @@ export function columnSize(column: Data, from = 0, to = column.length): number {
   if (from === to) return 0;
   const { type, valueOffsets: offsets, children } = column;
   const references = (to - from) * REFERENCE_BYTES;
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "bytes":
       return references + Number(offsets[to]) - Number(offsets[from]);
     case "list":
@@ -92,7 +92,7 @@ export function bufferBytes(column: Data): number {
 /** @param counted gets a set for each dictionary, with the values that have been counted */
 function measureOf(data: Data, counted: Set<Identity>[] | undefined): Measure {
   const { type } = data;
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   // Readers limit the number of values that occupy no bytes, so each counts as one byte.
   if (layout === "null" || layout === "bits") return (from, to) => to - from;
   if (layout === "fixed") {
@@ -120,7 +120,7 @@ function variableSizeOf(data: Data, counted: Set<Identity>[] | undefined): (row:
   const children = data.children.map((child) => measureOf(child, counted));
   const childOf = (row: number): Measure =>
     children[(type as Union).typeIdToChildIndex[data.typeIds[row]!]!]!;
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "bytes":
       return (row) => Number(valueOffsets[row + 1]) - Number(valueOffsets[row]);
     case "view": {

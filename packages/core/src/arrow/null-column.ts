@@ -5,7 +5,7 @@ import { KhonsuError } from "../errors.ts";
 import { newBitmap } from "./bitmap.ts";
 import { newArray } from "./build-data.ts";
 import { OFFSET_MAX } from "./copy-buffers.ts";
-import { childTypes, hasLargeOffsets, layoutOf, strideOf, VIEW_BYTES } from "./layout.ts";
+import { childTypes, hasLargeOffsets, bufferLayoutOf, strideOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { typeText } from "./type-text.ts";
 
@@ -18,7 +18,7 @@ export function nullColumn(type: DataType, length: number): Data {
   const make = (valueOffsets: unknown, values: unknown, inner: Data[] = [], dictionary?: Vector) =>
     new Data(type, 0, length, length, [valueOffsets, values, newBitmap(length)] as never, inner, dictionary);
   const empty = new Data(type, 0, 0);
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   switch (layout) {
     case "null":
       return new Data(type, 0, length, length);
@@ -58,7 +58,7 @@ export const nullRowBytes: (fields: readonly Field[]) => number = memoize((field
 );
 
 function nullBytes(type: DataType): number {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   const { stride } = new Data(type, 0, 0);
   if (layout === "fixed") return stride * (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT;
   if (layout === "view") return VIEW_BYTES;

@@ -12,7 +12,7 @@ import { isKhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
 import { batchOf } from "./batch-like.ts";
 import { invalid } from "./checks/check-batch.ts";
-import { childTypes, layoutOf } from "./layout.ts";
+import { childTypes, bufferLayoutOf } from "./layout.ts";
 import { typeText } from "./type-text.ts";
 
 /**
@@ -55,7 +55,7 @@ export function ownBatch(batch: RecordBatch): RecordBatch {
 /** Old versions keep some types in other arrays, such as a timestamp in two 32-bit numbers. */
 function checkArrays(data: Data, type: DataType): void {
   const [found, needed] = [data.values?.BYTES_PER_ELEMENT, type.ArrayType?.BYTES_PER_ELEMENT];
-  if (layoutOf(type) === "fixed" && data.length > 0 && found !== undefined && found !== needed)
+  if (bufferLayoutOf(type) === "fixed" && data.length > 0 && found !== undefined && found !== needed)
     throw invalid(`its ${typeText(type)} is not laid out as in apache-arrow 21 or newer`);
   for (const part of data.dictionary?.data ?? []) checkArrays(part, (type as Dictionary).dictionary);
   for (const [i, child] of childTypes(type).entries())

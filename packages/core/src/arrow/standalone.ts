@@ -7,7 +7,7 @@ import { BinaryView, type Data, DataType } from "apache-arrow";
 import { copyBits, isNullAt, newBitmap } from "./bitmap.ts";
 import { build } from "./build-data.ts";
 import { copyColumns } from "./gather.ts";
-import { layoutOf, VIEW_BYTES } from "./layout.ts";
+import { bufferLayoutOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 
 /** A bitmap may be this much longer than its rows need. */
@@ -21,7 +21,7 @@ export function standalone(column: Data): Data {
 /** It copies only the bitmaps and views, if that suffices. */
 const copyOf = memoize((column: Data): Data => {
   const { type, offset, length, nullCount, children, valueOffsets: offsets } = column;
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (DataType.isUnion(type) || (layout === "list" && children.some(suffersFromSlicing)))
     return copyColumns(type, [column]);
   const trimmed = (bits: Uint8Array) => {
@@ -57,7 +57,7 @@ function withTrimmedBuffers(column: Data, bitmap: Uint8Array | undefined): Data 
 }
 
 function suffersFromSlicing({ type, nullCount, children }: Data): boolean {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   return (
     layout === "view" ||
     layout === "bits" ||
@@ -69,7 +69,7 @@ function suffersFromSlicing({ type, nullCount, children }: Data): boolean {
 
 function isAffected(column: Data): boolean {
   const { type, length, offset, children, values } = column;
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (length === 0 || layout === "null") return false;
   if ((layout === "fixed" || layout === "bytes") && column.nullCount === 0) return false;
   // The writer slices the items of a list itself.

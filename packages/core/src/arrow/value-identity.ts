@@ -1,7 +1,7 @@
 /** Compares values of any type, for the entries of dictionaries. Floats are equal only in all bits. */
 import { type Data, DataType, type Union, type Vector } from "apache-arrow";
 import { bytesKey, isKeyType, type KeyReader, type KeyValue, keyReader } from "./key-value.ts";
-import { layoutOf, strideOf } from "./layout.ts";
+import { bufferLayoutOf, strideOf } from "./layout.ts";
 
 /** A primitive that is equal for equal values of one type. @internal */
 export type Identity = KeyValue | null;
@@ -35,7 +35,7 @@ export function identityReader(data: Data): KeyReader {
     };
   }
   const children = data.children.map(identityReader);
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (layout === "sparse-union" || layout === "dense-union") {
     return (row) => {
       const child = (type as Union).typeIdToChildIndex[data.typeIds[row]!]!;

@@ -12,7 +12,7 @@ import {
 import { isNullAt } from "../arrow/bitmap.ts";
 import { columnWith, dictionaryColumn, offsetsOf, structColumn, unionColumn } from "../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../arrow/build-data.ts";
-import { childTypes, layoutOf } from "../arrow/layout.ts";
+import { childTypes, bufferLayoutOf } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { entryAt, memberAt } from "../arrow/read-column.ts";
@@ -35,7 +35,7 @@ export function cellsOfRow({ fields }: Schema, { data }: RecordBatch, row: numbe
 
 function createCellType(type: DataType): CellType {
   const children = childTypes(type).map(cellTypeOf);
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "null": {
       const buildNulls = ({ length }: readonly Cell[]) => nullColumn(type, length);
       return { type, storage: "encoded", read: () => null, build: buildNulls, accepts: () => false };

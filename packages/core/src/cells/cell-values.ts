@@ -8,7 +8,7 @@
 import { DataType, Field } from "apache-arrow";
 import { isPresent } from "../arrow/build-column.ts";
 import { asBytes } from "../arrow/build-data.ts";
-import { layoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf } from "../arrow/layout.ts";
 import { KhonsuError } from "../errors.ts";
 import { isDate, isMap } from "../value-kinds.ts";
 import type { Cell } from "./cell.ts";
@@ -86,7 +86,7 @@ function conversionOf(field: Field, options: CellValuesOptions): Conversion {
       cellValuesOf(new Field(`${name}.${child.name}`, child.type, true, child.metadata), options),
     ),
   );
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "struct":
       return structs(field, parts);
     case "list":

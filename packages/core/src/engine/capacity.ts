@@ -1,5 +1,5 @@
 /** AV-14: the rows of a table always fit into one batch, whose offsets have 32 bits. */
-import { layoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf } from "../arrow/layout.ts";
 import { sizeOfCell } from "../cells/cell.ts";
 import { addSizeBounds, fitsOffsets, sizeBoundsOf } from "../table/capacity.ts";
 import type { ChangeRecord } from "./change-record.ts";
@@ -32,7 +32,7 @@ export function growthOf(rows: RowStore, { changes, size }: ChangeRecord): numbe
 /** The bytes of a row that are not in the sizes of its cells: its numbers, and an offset for other values. */
 function fixedBytesOf({ types, sizedPositions }: RowStore): number {
   return types.reduce((sum, { type }, position) => {
-    const layout = layoutOf(type);
+    const layout = bufferLayoutOf(type);
     if (sizedPositions.includes(position)) return layout === "fixed" ? sum : sum + 4;
     return sum + (layout === "fixed" ? (type.ArrayType as Uint8ArrayConstructor).BYTES_PER_ELEMENT : 1);
   }, 0);

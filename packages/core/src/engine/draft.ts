@@ -48,7 +48,7 @@ import {
   contentsOf,
   definitionOf,
   NEWEST,
-  type PlainValue,
+  type BatchValue,
   tableBy,
   type Value,
 } from "./value.ts";
@@ -81,13 +81,13 @@ export class Draft {
    * @throws KhonsuError `KHONSU_SCHEMA_MISMATCH`, `KHONSU_KEY_COLUMN_MISSING`, `KHONSU_KEY_COLUMN_DUPLICATE`,
    * `KHONSU_CONSTRAINT_VIOLATED`, `KHONSU_UNSUPPORTED_TYPE`
    */
-  add(rows: PlainValue, keyColumn: string | undefined): void {
+  add(rows: BatchValue, keyColumn: string | undefined): void {
     const { value } = this;
     if (value === undefined) this.value = rows;
     else if (keyColumn !== undefined)
       this.#upsert(this.#tableBy(keyColumn), batchOfContents(rows), keyColumn);
     else if (value instanceof Table) this.#appendAll(this.#tableBy(value.keyColumn), rows);
-    else for (const chunk of batchesOfContents(rows)) this.#appendChunk(this.value as PlainValue, chunk);
+    else for (const chunk of batchesOfContents(rows)) this.#appendChunk(this.value as BatchValue, chunk);
   }
 
   /** @throws KhonsuError as `add`; as `resolveChanges` */
@@ -177,7 +177,7 @@ export class Draft {
     }
   }
 
-  #appendChunk(value: PlainValue, chunk: RecordBatch): void {
+  #appendChunk(value: BatchValue, chunk: RecordBatch): void {
     const fitting = doRowsFit(value.schema, chunk.schema)
       ? chunk
       : conformBatch(declaredSchema(value.schema), chunk, this.#name, {
@@ -188,7 +188,7 @@ export class Draft {
   }
 
   /** Large batches of a load each start a chunk, so that their rows are not in memory twice. */
-  #appendAll(table: Table, rows: PlainValue): void {
+  #appendAll(table: Table, rows: BatchValue): void {
     const batches = batchesOfContents(rows);
     if (batches.length === 1 || !areWorthSharing(batches, table)) {
       this.#append(table, batchOfContents(rows));

@@ -143,7 +143,7 @@ function merged(
   return sorted.slice(0, limit).map(({ row }) => row);
 }
 
-export function countRows(reader: TableReader, index: number, range: IndexRange): number {
+export function countInRange(reader: TableReader, index: number, range: IndexRange): number {
   const count = countCommitted(reader, index, range);
   return reader.buffer === undefined ? count : count + OwnEntries.countChange(reader, index, range);
 }

@@ -9,12 +9,12 @@
 
 import { type Cell, textOfBytes } from "../cells/cell.ts";
 import { compileWithRow } from "../row-codec/row-makers.ts";
-import type { Column } from "./rows/column.ts";
+import type { ChunkColumn } from "./rows/column.ts";
 import { prefetched } from "./rows/prefetch.ts";
 
-export type RowReader = (columns: readonly Column[], slot: number) => Record<string, unknown>;
+export type RowReader = (columns: readonly ChunkColumn[], slot: number) => Record<string, unknown>;
 
-/** With "number" and "text", such a cell is its own value. The others are methods of `Column`. */
+/** With "number" and "text", such a cell is its own value. The others are methods of `ChunkColumn`. */
 export type ColumnAccess = "number" | "text" | "borrow" | "get";
 
 export interface ReadColumn {

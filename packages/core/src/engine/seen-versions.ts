@@ -8,7 +8,7 @@ import { memoize } from "../arrow/memoize.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { differenceOfRows, isWorthSending, type TableDifference } from "./table-difference.ts";
-import { batchesOfContents, type PlainValue } from "./value.ts";
+import { batchesOfContents, type BatchValue } from "./value.ts";
 
 /** A transaction's view of a table, without its rows. */
 export interface TableVersion {
@@ -43,7 +43,7 @@ const numberOf = memoize((_store: object) => ++stores);
 export function differenceSince(
   store: object,
   key: string,
-  value: PlainValue | RowsWithIds,
+  value: BatchValue | RowsWithIds,
   version: number | undefined,
   since: number | undefined,
 ): TableDifference | undefined {
@@ -56,7 +56,7 @@ export function differenceSince(
 }
 
 function differenceOf(
-  value: PlainValue | RowsWithIds,
+  value: BatchValue | RowsWithIds,
   last: Step,
   label: string,
 ): TableDifference | undefined {
@@ -71,7 +71,7 @@ function differenceOf(
   return differenceOfRows(value.store(), changed, end);
 }
 
-function rowsFrom(value: PlainValue, position: number): RecordBatch {
+function rowsFrom(value: BatchValue, position: number): RecordBatch {
   const chunks = batchesOfContents(value);
   const parts: RecordBatch[] = [];
   let start = 0;

@@ -3,19 +3,19 @@ import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { heldBytes } from "../row-codec/stored-rows.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
-import { ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
+import { ChunkedValue, type BatchValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { Steps } from "../table/steps.ts";
 import { estimatedBytes } from "./rows/row-bytes.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { isTableBy, Table } from "./table.ts";
 
-export type { PlainValue };
+export type { BatchValue };
 
-export type Value = PlainValue | Table;
+export type Value = BatchValue | Table;
 
 /** The rows of a value as of a snapshot. They must be read before the next commit. */
-export type Contents = PlainValue | RowStore;
+export type Contents = BatchValue | RowStore;
 
 /** A snapshot that contains every commit. */
 export const NEWEST = Number.POSITIVE_INFINITY;
@@ -84,7 +84,7 @@ export function tableBy(value: Value, keyColumn: string, name: string, snapshot:
  * @throws KhonsuError as `tableBy`; `KHONSU_KEY_COLUMN_DUPLICATE` if two rows have the same key
  * @internal
  */
-export function indexingKeys(value: PlainValue, keyColumn: string, name: string): Steps<void> {
+export function indexingKeys(value: BatchValue, keyColumn: string, name: string): Steps<void> {
   return tableBy(value, keyColumn, name, NEWEST).primary.build();
 }
 

@@ -5,7 +5,7 @@ import { columnSize } from "../arrow/logical-size.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import type { RowChange, WideColumns } from "./change-record.ts";
 import { CHUNK_BITS, CHUNK_ROWS, type Chunk, OFFSET_MASK } from "./rows/chunk.ts";
-import type { Column } from "./rows/column.ts";
+import type { ChunkColumn } from "./rows/column.ts";
 import { columnOver } from "./rows/columns.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import type { HistorySegment } from "./undo/table-history.ts";
@@ -24,7 +24,7 @@ export class WideRun {
   /** The position after its last change. */
   readonly end: number;
   /** The wide columns of the chunk afterwards, except those that have to be written as cells. */
-  readonly columns: readonly (Column | undefined)[];
+  readonly columns: readonly (ChunkColumn | undefined)[];
   readonly #rows: RowStore;
   readonly #changes: readonly RowChange[];
   readonly #start: number;
@@ -94,7 +94,7 @@ export class WideRun {
     return lengthMax;
   }
 
-  #columnWith(position: number, slice: Data): Column | undefined {
+  #columnWith(position: number, slice: Data): ChunkColumn | undefined {
     // The history keeps only the cells that change, but all of a column.
     if (!this.isInsert && this.#isMostlyUnchanged(position, slice)) return undefined;
     const type = this.#rows.types[position]!;

@@ -6,7 +6,7 @@
 import { Data, type DataType, type Schema, Struct } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { checkType } from "../arrow/checks/check-type.ts";
-import { hasLargeOffsets, layoutOf } from "../arrow/layout.ts";
+import { hasLargeOffsets, bufferLayoutOf } from "../arrow/layout.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { sameSchema } from "../arrow/same-schema.ts";
@@ -51,7 +51,7 @@ export function flatSchemaOf(schema: Schema): FlatSchema | undefined {
 
 /** The layout of a column; undefined if it is not flat. */
 export function flatLayoutOf(type: DataType): FlatLayout | undefined {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (layout === "bits" || layout === "fixed") return layout;
   if (layout !== "bytes") return undefined;
   return hasLargeOffsets(type) ? "large-bytes" : "bytes";

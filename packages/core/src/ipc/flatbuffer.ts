@@ -6,7 +6,7 @@
  */
 
 /** The positions of a table and of its vtable. */
-export interface Table {
+export interface FlatTable {
   readonly at: number;
   readonly vtable: number;
   readonly vtableSize: number;
@@ -33,18 +33,18 @@ export class FlatBuffer {
     this.#visits = bytes.byteLength >>> 1;
   }
 
-  root(): Table {
+  root(): FlatTable {
     return this.#table(this.#uint32(0));
   }
 
   /** The table that field `index` refers to. */
-  child(table: Table, index: number): Table | undefined {
+  child(table: FlatTable, index: number): FlatTable | undefined {
     const at = this.offsetOfField(table, index, 4);
     return at === undefined ? undefined : this.#table(at + this.#uint32(at));
   }
 
   /** The vector of field `index`, whose elements have `size` bytes each. */
-  vector(table: Table, index: number, size: number): Vector | undefined {
+  vector(table: FlatTable, index: number, size: number): Vector | undefined {
     const field = this.offsetOfField(table, index, 4);
     if (field === undefined) return undefined;
     const at = field + this.#uint32(field);
@@ -55,7 +55,7 @@ export class FlatBuffer {
   }
 
   /** The tables in the vector of field `index`. */
-  children(table: Table, index: number): Table[] {
+  children(table: FlatTable, index: number): FlatTable[] {
     const vector = this.vector(table, index, 4);
     if (vector === undefined) return [];
     return Array.from({ length: vector.length }, (_, i) => {
@@ -65,19 +65,19 @@ export class FlatBuffer {
   }
 
   /** 0 if the field is absent. */
-  uint8(table: Table, index: number): number {
+  uint8(table: FlatTable, index: number): number {
     const at = this.offsetOfField(table, index, 1);
     return at === undefined ? 0 : this.#view.getUint8(at);
   }
 
   /** 0 if the field is absent. */
-  uint16(table: Table, index: number): number {
+  uint16(table: FlatTable, index: number): number {
     const at = this.offsetOfField(table, index, 2);
     return at === undefined ? 0 : this.#view.getUint16(at, true);
   }
 
   /** 0 if the field is absent. */
-  int64(table: Table, index: number): number {
+  int64(table: FlatTable, index: number): number {
     const at = this.offsetOfField(table, index, 8);
     return at === undefined ? 0 : this.int64At(at);
   }
@@ -95,7 +95,7 @@ export class FlatBuffer {
     return this.#view.getBigInt64(at, true) === -1n;
   }
 
-  #table(at: number): Table {
+  #table(at: number): FlatTable {
     if (this.#visits-- <= 0) throw new FlatBufferError("tables are referenced too many times");
     const vtable = at - this.#int32(at);
     if (vtable < 0 || vtable + 4 > this.#length) throw new FlatBufferError("a table has no field offsets");
@@ -113,7 +113,7 @@ export class FlatBuffer {
   }
 
   /** The position of field `index`, which has `bytes` bytes; undefined if the field is absent. */
-  offsetOfField({ at, vtable, vtableSize }: Table, index: number, bytes: number): number | undefined {
+  offsetOfField({ at, vtable, vtableSize }: FlatTable, index: number, bytes: number): number | undefined {
     const entry = 4 + 2 * index;
     if (entry + 2 > vtableSize) return undefined;
     const offset = this.#view.getUint16(vtable + entry, true);

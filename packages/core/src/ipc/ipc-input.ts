@@ -15,7 +15,7 @@
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Vector } from "apache-arrow";
 import { gatherAll } from "../arrow/concat.ts";
-import { childTypes, layoutOf, strideOf } from "../arrow/layout.ts";
+import { childTypes, bufferLayoutOf, strideOf } from "../arrow/layout.ts";
 import { ownBatch, retypeBatch } from "../arrow/retype.ts";
 
 /**
@@ -80,7 +80,7 @@ function isWrittenWrongly(
   dictionaries: Map<number, Vector>,
 ): boolean {
   const { length, children, offset } = data;
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "view":
     case "dense-union":
       if (isNested || offset !== 0) return true;

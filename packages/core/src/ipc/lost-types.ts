@@ -4,7 +4,7 @@
  * reader then assumes defaults, so that a double silently reads as a half-precision float.
  */
 import { Type } from "apache-arrow";
-import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
+import { FlatBuffer, FlatBufferError, type FlatTable } from "./flatbuffer.ts";
 import { prefixBytesAt } from "./message-prefix.ts";
 
 const WITHOUT_PARAMETERS: readonly Type[] = [
@@ -31,7 +31,7 @@ export function columnsWithLostTypes(message: Uint8Array): number[] {
     .flatMap((field, position) => (hasLostType(buffer, field) ? [position] : []));
 }
 
-function hasLostType(buffer: FlatBuffer, field: Table): boolean {
+function hasLostType(buffer: FlatBuffer, field: FlatTable): boolean {
   if (WITHOUT_PARAMETERS.includes(buffer.uint8(field, FIELD_TYPE_ID))) return false;
   try {
     return buffer.child(field, FIELD_TYPE) === undefined;

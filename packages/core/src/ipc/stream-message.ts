@@ -5,7 +5,7 @@
  */
 
 import { padded } from "./flat-batch.ts";
-import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
+import { FlatBuffer, FlatBufferError, type FlatTable } from "./flatbuffer.ts";
 import {
   blocksOf,
   DICTIONARY_BATCH,
@@ -78,7 +78,7 @@ function messageOf(metadata: Uint8Array, body: Uint8Array): Message {
 }
 
 /** The rows or the dictionary that the message holds; undefined for a schema. */
-function batchOf({ buffer, table }: Message): Table | undefined {
+function batchOf({ buffer, table }: Message): FlatTable | undefined {
   const type = buffer.uint8(table, 1);
   const header = type === SCHEMA ? undefined : buffer.child(table, 2);
   return header !== undefined && type === DICTIONARY_BATCH ? buffer.child(header, 1) : header;
@@ -90,7 +90,7 @@ function batchOf({ buffer, table }: Message): Table | undefined {
 function decompressed(
   metadata: Uint8Array,
   body: Uint8Array,
-  batch: Table,
+  batch: FlatTable,
   decompress: (bytes: Uint8Array, length: number) => Uint8Array,
 ): StreamMessage {
   const buffer = new FlatBuffer(metadata);

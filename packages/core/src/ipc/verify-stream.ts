@@ -6,7 +6,7 @@
  * "Serialization and Interprocess Communication", and its Message.fbs and Schema.fbs.
  */
 import { DEPTH_MAX } from "../arrow/checks/check-type.ts";
-import { FlatBuffer, FlatBufferError, type Table } from "./flatbuffer.ts";
+import { FlatBuffer, FlatBufferError, type FlatTable } from "./flatbuffer.ts";
 import { prefixBytesAt } from "./message-prefix.ts";
 
 /** Message header types, as numbered in Message.fbs. */
@@ -69,7 +69,7 @@ export function verifyFile(bytes: Uint8Array): void {
 
 export interface Message {
   readonly buffer: FlatBuffer;
-  readonly table: Table;
+  readonly table: FlatTable;
   /** The size of the body. */
   readonly body: number;
   /** The position after the body. */
@@ -93,7 +93,7 @@ function messageAt(bytes: Uint8Array, at: number): Message | undefined {
 }
 
 /** The positions of the messages that field `index` of a file's footer lists. */
-export function blocksOf(buffer: FlatBuffer, footer: Table, index: number): number[] {
+export function blocksOf(buffer: FlatBuffer, footer: FlatTable, index: number): number[] {
   const blocks = buffer.vector(footer, index, 24);
   return Array.from({ length: blocks?.length ?? 0 }, (_, i) => buffer.int64At(blocks!.at + 24 * i));
 }
@@ -133,7 +133,7 @@ export function verifyVersion(version: number): void {
   );
 }
 
-function verifySchema(buffer: FlatBuffer, schema: Table): void {
+function verifySchema(buffer: FlatBuffer, schema: FlatTable): void {
   if (buffer.uint16(schema, 0) === BIG_ENDIAN)
     throw new FlatBufferError("its numbers are big-endian: only little-endian data is supported");
   for (const field of buffer.children(schema, 1)) verifyField(buffer, field, 0);
@@ -141,7 +141,7 @@ function verifySchema(buffer: FlatBuffer, schema: Table): void {
   buffer.vector(schema, 3, 8);
 }
 
-function verifyField(buffer: FlatBuffer, field: Table, depth: number): void {
+function verifyField(buffer: FlatBuffer, field: FlatTable, depth: number): void {
   if (depth > DEPTH_MAX) throw new FlatBufferError(`fields are nested deeper than ${DEPTH_MAX} levels`);
   buffer.vector(field, 0, 1);
   const type = buffer.uint8(field, 2);
@@ -160,20 +160,20 @@ function verifyField(buffer: FlatBuffer, field: Table, depth: number): void {
  * Checks the parameters of types that are not numbers: the time zone of a timestamp, and the type ids of a
  * union.
  */
-function verifyType(buffer: FlatBuffer, field: Table, kind: number): void {
+function verifyType(buffer: FlatBuffer, field: FlatTable, kind: number): void {
   const type = buffer.child(field, 3);
   if (type !== undefined && kind === TIMESTAMP) buffer.vector(type, 1, 1);
   if (type !== undefined && kind === UNION) buffer.vector(type, 1, 4);
 }
 
-function verifyMetadata(buffer: FlatBuffer, owner: Table, index: number): void {
+function verifyMetadata(buffer: FlatBuffer, owner: FlatTable, index: number): void {
   for (const pair of buffer.children(owner, index)) {
     buffer.vector(pair, 0, 1);
     buffer.vector(pair, 1, 1);
   }
 }
 
-function verifyRecordBatch(buffer: FlatBuffer, batch: Table, body: number, freeRowsMax: number): void {
+function verifyRecordBatch(buffer: FlatBuffer, batch: FlatTable, body: number, freeRowsMax: number): void {
   const length = buffer.int64(batch, 0);
   const nodes = buffer.vector(batch, 1, 16);
   const offsets = Array.from({ length: nodes?.length ?? 0 }, (_, i) => nodes!.at + 16 * i);

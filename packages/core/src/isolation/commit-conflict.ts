@@ -4,7 +4,7 @@
  * error that captures a stack trace costs more than a transaction. `toError` makes the error for the caller.
  */
 import { type ConflictDetail, KhonsuError } from "../errors.ts";
-import type { RowKey } from "./row-tracker.ts";
+import type { TrackedKey } from "./row-tracker.ts";
 
 export class CommitConflict {
   readonly code: "KHONSU_WRITE_CONFLICT" | "KHONSU_SERIALIZATION_FAILURE";
@@ -27,14 +27,14 @@ export class CommitConflict {
   }
 }
 
-export function writeConflict(key: string, row?: RowKey): CommitConflict {
+export function writeConflict(key: string, row?: TrackedKey): CommitConflict {
   return new CommitConflict("KHONSU_WRITE_CONFLICT", conflictOn("write-write", key, row));
 }
 
 export function conflictOn(
   kind: ConflictDetail["kind"],
   key: string,
-  row: RowKey | undefined,
+  row: TrackedKey | undefined,
 ): CommitConflict["detail"] {
   return row === undefined ? { kind, key } : { kind, key, row: String(row) };
 }

@@ -6,21 +6,21 @@
  */
 
 import type { KeyRange } from "./predicate.ts";
-import type { RowKey } from "./row-tracker.ts";
+import type { TrackedKey } from "./row-tracker.ts";
 
 const SEPARATOR = "\udc00";
 const AFTER_NAMES = "\udc01";
 /** A row key encodes one byte per character, so it cannot start with this character. */
 const INDEX_MARK = "\u0100";
 
-export type { RowKey };
+export type { TrackedKey };
 
 /** The name that is written when a table changes as a whole. */
 export function anyRowOf(table: string): string {
   return table + SEPARATOR;
 }
 
-export function nameOfRow(table: string, row: RowKey): string {
+export function nameOfRow(table: string, row: TrackedKey): string {
   return `${table}${SEPARATOR}${row}`;
 }
 

@@ -7,7 +7,7 @@
  */
 import type { Version } from "./version-chain.ts";
 
-export type RowKey = string | number | bigint | boolean;
+export type TrackedKey = string | number | bigint | boolean;
 
 /** Learns of a commit that has overwritten a read, and returns whether to continue. */
 export type OverwriterVisitor = (
@@ -15,7 +15,7 @@ export type OverwriterVisitor = (
   key: string,
   overwrittenAt: number,
   overwriterOut: number,
-  row?: RowKey,
+  row?: TrackedKey,
 ) => boolean;
 
 /** What a transaction has read of one table. */

@@ -2,12 +2,12 @@
 import type { RecordBatch } from "apache-arrow";
 import type { ListOptions, TableSummary } from "../access/table-listing.ts";
 import { PARTITION_PREFIX } from "../partition-key.ts";
-import { fromChunks, type PlainValue } from "../table/chunked-value.ts";
+import { fromChunks, type BatchValue } from "../table/chunked-value.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 
 /** @param batches those of all partitions, in turn @internal */
-export function joinPartitions(batches: readonly RecordBatch[]): PlainValue {
+export function joinPartitions(batches: readonly RecordBatch[]): BatchValue {
   const filled = batches.filter(({ numRows }) => numRows > 0);
   return fromChunks(filled.length === 0 ? batches.slice(0, 1) : filled);
 }

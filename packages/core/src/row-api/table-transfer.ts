@@ -22,7 +22,7 @@ export async function versionOfValue(tx: TransactionContext, key: string): Promi
   }
 }
 
-export interface LoadOptions extends WriteOptions {
+export interface TransferOptions extends WriteOptions {
   /**
    * "write", "append" and "upsert" behave like the methods with these names. "replace" is a write that also
    * replaces the definition. Default: "write".
@@ -45,7 +45,7 @@ export function loadRows(
   tx: TransactionContext,
   key: string,
   rows: RecordBatch,
-  { mode = "write", definition, isRestore, ...options }: LoadOptions,
+  { mode = "write", definition, isRestore, ...options }: TransferOptions,
 ): MaybePromise<void> {
   if (mode === "replace") {
     const batch = toRecordBatch(rows);
@@ -66,7 +66,7 @@ export interface StagedRows {
   /** Undefined if the rows were uploaded. */
   readonly batch?: RecordBatch | undefined;
   /** @param tx a transaction of the store for which the rows were staged */
-  writeIn(tx: TransactionContext, options: LoadOptions): void;
+  writeIn(tx: TransactionContext, options: TransferOptions): void;
   /** Frees rows that were not committed. Never rejects. */
   drop(): Promise<void>;
 }
@@ -78,7 +78,7 @@ export interface UploadingStore {
     batches: AsyncIterable<RecordBatch>,
     options: {
       readonly signal?: AbortSignal | undefined;
-      readonly mode?: LoadOptions["mode"];
+      readonly mode?: TransferOptions["mode"];
       readonly definition?: TableDefinition | undefined;
     },
   ): Promise<StagedRows>;
@@ -97,7 +97,7 @@ export async function stageRows(
   key: string,
   batches: AsyncIterable<RecordBatch>,
   signal?: AbortSignal,
-  mode?: LoadOptions["mode"],
+  mode?: TransferOptions["mode"],
   definition?: TableDefinition,
 ): Promise<StagedRows> {
   if (store.upload !== undefined) return store.upload(key, batches, { signal, mode, definition });

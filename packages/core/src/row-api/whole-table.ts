@@ -8,7 +8,7 @@ import { metadataOfBatch, rowTypeOf } from "../access/table-metadata.ts";
 import { emptyBatchOf } from "../arrow/batch-of-columns.ts";
 import { Draft } from "../engine/draft.ts";
 import { HiddenRuns } from "../engine/hidden-runs.ts";
-import { countRows, selectRows } from "../engine/range-scan.ts";
+import { countInRange, selectRows } from "../engine/range-scan.ts";
 import { NO_SAVEPOINTS, RowBuffer } from "../engine/row-buffer.ts";
 import { batchOfValue, NEWEST, tableBy } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
@@ -93,7 +93,7 @@ class BatchSource implements HandleStore {
       find: (key) => table.rowAt(key, NEWEST),
       mayHave: (key) => table.rowAt(key, NEWEST) !== undefined,
       select: (index, query) => selectRows(reader, index, query, null),
-      count: (index, range) => countRows(reader, index, range),
+      count: (index, range) => countInRange(reader, index, range),
       rowIdOf: () => -1,
       write: (row) => {
         this.buffer ??= new RowBuffer(table, keyColumn);

@@ -9,7 +9,7 @@ import { bitsOf, dictionaryColumn, isPresent } from "../arrow/build-column.ts";
 import { checkType } from "../arrow/checks/check-type.ts";
 import { indexTypeFor, withDictionaryTypes } from "../arrow/dictionaries/index-types.ts";
 import { gatherColumn } from "../arrow/gather.ts";
-import { layoutOf, someType } from "../arrow/layout.ts";
+import { bufferLayoutOf, someType } from "../arrow/layout.ts";
 import { makeColumn } from "../arrow/make-batch.ts";
 import { wholeRanges } from "../arrow/ranges.ts";
 import type { Cell } from "../cells/cell.ts";
@@ -41,7 +41,7 @@ export function columnCodec(field: Field): ColumnCodec {
   checkType(field.type);
   const values = cellValuesOf(field, { borrows: true });
   const loops = flatLoopsOf(field.type, values.present);
-  const layout = layoutOf(field.type);
+  const layout = bufferLayoutOf(field.type);
   return {
     isVariable: layout !== "fixed" && layout !== "bits",
     isExact: values.isExact,

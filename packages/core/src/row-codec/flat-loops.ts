@@ -5,7 +5,7 @@
 import { type Data, DataType, Precision, TimeUnit } from "apache-arrow";
 import { isBitSet } from "../arrow/bitmap.ts";
 import { bitsOf, joinBytes } from "../arrow/build-column.ts";
-import { layoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf } from "../arrow/layout.ts";
 import { bytesAt } from "../arrow/read-column.ts";
 import { shortText } from "../arrow/short-text.ts";
 import { type Conversion, TEXT } from "../cells/flat-values.ts";
@@ -27,7 +27,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Undefined for a type that goes by way of cells. */
 export function flatLoopsOf(type: DataType, conversion: Conversion): FlatLoops | undefined {
-  if (layoutOf(type) === "bytes") return conversion === TEXT ? textLoops(type) : binaryLoops(type);
+  if (bufferLayoutOf(type) === "bytes") return conversion === TEXT ? textLoops(type) : binaryLoops(type);
   const copies = fixedCopies(type);
   if (copies === undefined) return undefined;
   const { toCell, toValue } = conversion;

@@ -13,7 +13,7 @@ import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { TableView } from "../engine/table-view.ts";
 import { type CommittedTable, TableCommit } from "../engine/undo/table-history.ts";
-import { batchesOfContents, definitionOf, type PlainValue, type Value } from "../engine/value.ts";
+import { batchesOfContents, definitionOf, type BatchValue, type Value } from "../engine/value.ts";
 import { completeChanges } from "../engine/wide-columns.ts";
 import { appendedChunks } from "../table/chunked-value.ts";
 import { encodeDefinition } from "../table/definition.ts";
@@ -70,7 +70,7 @@ export class TableMutation implements RowsMutation {
 }
 
 /** @param base the value from which `value` was computed */
-function plainMutation(key: string, base: Value | undefined, value: PlainValue): Mutation {
+function plainMutation(key: string, base: Value | undefined, value: BatchValue): Mutation {
   const added = base === undefined || base instanceof Table ? undefined : appendedChunks(base, value);
   if (added === undefined) return { kind: "put", key, chunks: batchesOfContents(value) };
   // Even if no row is new, the storage must record the commit that wrote the key.

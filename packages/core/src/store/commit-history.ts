@@ -2,7 +2,7 @@
 import type { TableWrite } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
 import { HistorySegment, TableCommit } from "../engine/undo/table-history.ts";
-import { type PlainValue, replacedBytes } from "../engine/value.ts";
+import { type BatchValue, replacedBytes } from "../engine/value.ts";
 import { BEFORE_ANY, type CommitTimestamp, next } from "../isolation/timestamp.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
 import type { Committed, CommittedValue } from "../watch/watcher.ts";
@@ -26,7 +26,7 @@ export interface WeighedCommit extends Committed {
 }
 
 /** A value as the history keeps it. A table's segment has the commit under its timestamp. */
-type KeptValue = PlainValue | HistorySegment;
+type KeptValue = BatchValue | HistorySegment;
 
 /** The writes of a commit, excluding dropped ones. Called once, within the commit. */
 export function committedOf(timestamp: CommitTimestamp, entries: readonly Entry[]): WeighedCommit {

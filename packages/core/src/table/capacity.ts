@@ -18,7 +18,7 @@ import {
 } from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { indexCapacity } from "../arrow/dictionaries/index-types.ts";
-import { childTypes, hasLargeOffsets, layoutOf, strideOf } from "../arrow/layout.ts";
+import { childTypes, hasLargeOffsets, bufferLayoutOf, strideOf } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
 
 /** The amount used in each size-limited part of a schema. */
@@ -36,7 +36,7 @@ const partsOf = memoize(({ fields }: Schema) => fields.flatMap(({ type }) => par
 function partsOfType(type: DataType): LimitedPart[] {
   const inner = type.typeId === Type.Dictionary ? [(type as Dictionary).dictionary] : childTypes(type);
   const parts = inner.flatMap(partsOfType);
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (layout === "dictionary") {
     parts.unshift({
       limit: indexCapacity((type as Dictionary).indices),
@@ -107,7 +107,7 @@ function measure(
   const inner = childTypes(type);
   const children = (start: number, end: number) =>
     inner.flatMap((child, i) => measure(child, data.children[i]!, start, end, previous?.children[i]));
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "null":
     case "bits":
     case "fixed":

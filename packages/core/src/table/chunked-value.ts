@@ -229,17 +229,17 @@ function sizeClass(batch: RecordBatch): number {
 }
 
 /** An immutable value. It has no key column. */
-export type PlainValue = RecordBatch | ChunkedValue;
+export type BatchValue = RecordBatch | ChunkedValue;
 
 /** @throws KhonsuError as `ChunkedValue.append` */
-export function appendChunk(value: PlainValue, rows: RecordBatch, key: string): ChunkedValue {
+export function appendChunk(value: BatchValue, rows: RecordBatch, key: string): ChunkedValue {
   const longer = chunked(value).append(rows, key);
   continueHistory(value, longer, longer.numRows, { changed: [] });
   return longer;
 }
 
 /** The rows of `chunks`, at least one, as one value. @internal */
-export function fromChunks(chunks: readonly RecordBatch[]): PlainValue {
+export function fromChunks(chunks: readonly RecordBatch[]): BatchValue {
   if (chunks.length === 1) return chunks[0]!;
   const [first, ...rest] = chunks;
   if (first === undefined) throw new Error("Invariant: a value has at least one chunk");
@@ -249,14 +249,14 @@ export function fromChunks(chunks: readonly RecordBatch[]): PlainValue {
     const load = chunks.map((chunk, i) => sizeBoundsOf(chunk, chunks[i - 1])).reduce(addSizeBounds);
     if (!fits(first.schema, load)) return narrowed(concatWidening(chunks));
   }
-  return rest.reduce<PlainValue>((value, chunk) => appendChunk(value, chunk, ""), first);
+  return rest.reduce<BatchValue>((value, chunk) => appendChunk(value, chunk, ""), first);
 }
 
 /** See `ChunkedValue.chunksAddedTo`. */
-export function appendedChunks(base: PlainValue, value: PlainValue): readonly RecordBatch[] | undefined {
+export function appendedChunks(base: BatchValue, value: BatchValue): readonly RecordBatch[] | undefined {
   return value instanceof ChunkedValue ? value.chunksAddedTo(chunked(base)) : undefined;
 }
 
-function chunked(value: PlainValue): ChunkedValue {
+function chunked(value: BatchValue): ChunkedValue {
   return value instanceof ChunkedValue ? value : ChunkedValue.of(value);
 }

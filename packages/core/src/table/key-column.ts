@@ -2,7 +2,7 @@
 
 import { type Data, type DataType, type Decimal, type Dictionary, type Schema, Type } from "apache-arrow";
 import { isKeyType, type KeyReader, type KeyValue, keyReader } from "../arrow/key-value.ts";
-import { layoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf } from "../arrow/layout.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import {
@@ -85,7 +85,7 @@ export function describeKey({ fields }: Schema, column: KeyColumns, value: KeyVa
 /** Whether `keyReader` returns the bytes of a value. */
 function hasBytesKey(type: DataType): boolean {
   if (type.typeId === Type.Dictionary) return hasBytesKey((type as Dictionary).dictionary);
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   return (
     layout === "bytes" ||
     layout === "view" ||

@@ -13,7 +13,7 @@ import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { appendChunk, ChunkedValue, type PlainValue } from "../table/chunked-value.ts";
+import { appendChunk, ChunkedValue, type BatchValue } from "../table/chunked-value.ts";
 import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "./conflict-policy.ts";
@@ -34,7 +34,7 @@ export type CombineUpserts = (
 ) => AddedRows["rows"];
 
 export interface AddedRows {
-  readonly rows: PlainValue | CombinedUpserts;
+  readonly rows: BatchValue | CombinedUpserts;
   /** Undefined for an append. Otherwise no two of the rows have the same key. */
   readonly keyColumn: string | undefined;
   /** Whether the caller named no key column, so that the key of the table replaces `keyColumn` (TX-44). */
@@ -146,7 +146,7 @@ export class MergeOperation {
     if (!isJoined) return Object.assign(new MergeOperation(key, added, previous), { added });
     const joined =
       keyColumn === undefined
-        ? appendChunk(last.rows as PlainValue, rows, key)
+        ? appendChunk(last.rows as BatchValue, rows, key)
         : combine!(last.rows, rows, keyColumn, key);
     const both = { ...last, rows: joined, keyColumn };
     return Object.assign(new MergeOperation(key, both, previous!.previous), { added });

@@ -7,7 +7,7 @@
 import type { RecordBatch } from "apache-arrow";
 import { TableView } from "../engine/table-view.ts";
 import { TableCommit } from "../engine/undo/table-history.ts";
-import type { PlainValue } from "../engine/value.ts";
+import type { BatchValue } from "../engine/value.ts";
 import { batchOfContents } from "../engine/value.ts";
 import { KhonsuError } from "../errors.ts";
 import type { KeyRange } from "../isolation/predicate.ts";
@@ -18,7 +18,7 @@ import { refuseUnknownOptions } from "../unknown-options.ts";
 import { type ChangedPart, changedPartOf, isWatched, withoutReplaced } from "./watched-keys.ts";
 
 /** A value as of its commit. */
-export type CommittedValue = PlainValue | TableCommit;
+export type CommittedValue = BatchValue | TableCommit;
 
 /**
  * The keys that a commit wrote, and their values in the same order. The value of a deleted key is undefined.

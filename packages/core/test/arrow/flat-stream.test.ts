@@ -17,7 +17,7 @@ import { randomModels } from "../../../testkit/src/values/models.ts";
 import { Random } from "../../../testkit/src/values/random.ts";
 import { SCALAR_TYPES, TYPE_CASES } from "../../../testkit/src/values/types.ts";
 import { checkBatch } from "../../src/arrow/checks/check-batch.ts";
-import { layoutOf } from "../../src/arrow/layout.ts";
+import { bufferLayoutOf } from "../../src/arrow/layout.ts";
 import { xxHash32 } from "../../src/ipc/checksum.ts";
 import { readFlatStream, writeFlatStream } from "../../src/ipc/flat-stream.ts";
 import { batchForIpc } from "../../src/ipc/ipc-input.ts";
@@ -28,8 +28,8 @@ import { batchOfColumns, tuplesOf } from "./batches.ts";
 const FLAT = ["bits", "fixed", "bytes"];
 const flatTypes = Object.values(SCALAR_TYPES)
   .flat()
-  .filter((make) => FLAT.includes(layoutOf(make())));
-const flatCases = TYPE_CASES.filter(({ make }) => FLAT.includes(layoutOf(make())));
+  .filter((make) => FLAT.includes(bufferLayoutOf(make())));
+const flatCases = TYPE_CASES.filter(({ make }) => FLAT.includes(bufferLayoutOf(make())));
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
 /** Batches of one schema, with nulls in some of the columns, both whole and sliced from longer ones. */
@@ -88,7 +88,7 @@ test.each(flatCases)("$name is written and read by the fast path", ({ make }) =>
 });
 
 /** apache-arrow writes all bits of a bitmap, and the fast path only as many as there are rows. */
-const wholeBytes = flatCases.filter(({ make }) => layoutOf(make()) !== "bits");
+const wholeBytes = flatCases.filter(({ make }) => bufferLayoutOf(make()) !== "bits");
 
 /** Network data arrives as views of Node buffers, whose `slice` does not copy. */
 test.each([1, 4, 8])("a stream that begins %i bytes into a Node buffer is read", (offset) => {

@@ -30,12 +30,12 @@ import { buildData, buildSliced } from "../../../testkit/src/values/build-data.t
 import { randomModels } from "../../../testkit/src/values/models.ts";
 import { Random } from "../../../testkit/src/values/random.ts";
 import { TYPE_CASES } from "../../../testkit/src/values/types.ts";
-import { layoutOf } from "../../src/arrow/layout.ts";
+import { bufferLayoutOf } from "../../src/arrow/layout.ts";
 import { isKhonsuError, Khonsu, RowCodec } from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
-const flatCases = TYPE_CASES.filter(({ make }) => ["bits", "fixed", "bytes"].includes(layoutOf(make())));
+const flatCases = TYPE_CASES.filter(({ make }) => ["bits", "fixed", "bytes"].includes(bufferLayoutOf(make())));
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
 function code(act: () => unknown): string | undefined {

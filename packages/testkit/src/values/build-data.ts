@@ -12,7 +12,7 @@ import {
   type Union,
   Vector,
 } from "@khonsu/core/apache-arrow";
-import { childTypes, hasLargeOffsets, indexCapacity, layoutOf } from "@khonsu/core/values";
+import { childTypes, hasLargeOffsets, indexCapacity, bufferLayoutOf } from "@khonsu/core/values";
 import type { Random } from "./random.ts";
 
 /**
@@ -30,7 +30,7 @@ export function buildData(type: DataType, models: readonly Model[], random: Rand
   const length = models.length;
   const nullBitmap = bitmapOf(models.map((model) => model !== null));
   const common = { type, length, nullCount: models.filter((model) => model === null).length, nullBitmap };
-  switch (layoutOf(type)) {
+  switch (bufferLayoutOf(type)) {
     case "null":
       return makeData({ type, length } as never);
     case "bits":
@@ -91,7 +91,7 @@ interface Variant {
 
 /** The placeholder for a slot without a value: null, unless the type has no nulls of its own. */
 function filler(type: DataType): Model {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   return layout === "sparse-union" || layout === "dense-union"
     ? { child: 0, value: filler(childTypes(type)[0]!) }
     : null;

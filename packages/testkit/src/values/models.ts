@@ -12,7 +12,7 @@ import {
   Type,
   Vector,
 } from "@khonsu/core/apache-arrow";
-import { childTypes, layoutOf } from "@khonsu/core/values";
+import { childTypes, bufferLayoutOf } from "@khonsu/core/values";
 import { type Model, widthOf } from "./build-data.ts";
 import type { Random } from "./random.ts";
 
@@ -33,7 +33,7 @@ export function randomModels(type: DataType, count: number, random: Random, null
 }
 
 function randomModel(type: DataType, random: Random, nullOneIn: number): Model {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   const isUnion = layout === "sparse-union" || layout === "dense-union";
   if (layout === "null" || (!isUnion && nullOneIn > 0 && random.chance(nullOneIn))) return null;
   const inner = childTypes(type);

@@ -4,7 +4,7 @@
  */
 
 import type { Data, FixedSizeList, RecordBatch, Union } from "@khonsu/core/apache-arrow";
-import { childTypes, layoutOf, xxHash32 } from "@khonsu/core/values";
+import { childTypes, bufferLayoutOf, xxHash32 } from "@khonsu/core/values";
 import { type Model, widthOf } from "./build-data.ts";
 
 /** Longer byte strings are described by their length and hash. */
@@ -35,7 +35,7 @@ export function describeModel(model: Model): string {
 
 function modelAt(data: Data, row: number): Model {
   const { children, type, valueOffsets, values } = data;
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (layout === "sparse-union" || layout === "dense-union") {
     const child = (type as Union).typeIdToChildIndex[data.typeIds[row]!]!;
     return { child, value: modelAt(children[child]!, layout === "dense-union" ? valueOffsets[row] : row) };

@@ -2,7 +2,7 @@
  * Writes and reads the body of a commit: its effects after conflicts were resolved. An effect is a change
  * record, a put, a delete, a protection, or the steps of a merge. A merged table is never written (TH-3).
  */
-import { type PlainValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/internal";
+import { type BatchValue, RowBuffer, type Table, type TableWrite } from "@khonsu/core/internal";
 import {
   type Entry,
   effectOfRecord,
@@ -77,7 +77,7 @@ function writeStep(writer: Writer, step: MergeStep): void {
     writer.blob(rows);
   } else {
     writer.byte(Kind.added);
-    writeValue(writer, step.rows as PlainValue);
+    writeValue(writer, step.rows as BatchValue);
     writer.optionalText(step.keyColumn);
     writer.byte(Number(step.isDefaultKey === true));
   }
@@ -89,7 +89,7 @@ function readStep(reader: Reader, key: string): MergeStep {
   if (kind === Kind.change)
     return { change: decodeTableChange({ change: reader.text(), rows: reader.blob() }) };
   return {
-    rows: readValue(reader, key) as PlainValue,
+    rows: readValue(reader, key) as BatchValue,
     keyColumn: reader.optionalText(),
     isDefaultKey: reader.byte() === 1,
   };

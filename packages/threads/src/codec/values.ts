@@ -1,5 +1,5 @@
 /** Writes and reads the whole value of a key. A table keeps its key, definition and row ids (TH-13). */
-import { declaredTable, type PlainValue, RowStore, Table, type Value } from "@khonsu/core/internal";
+import { declaredTable, type BatchValue, RowStore, Table, type Value } from "@khonsu/core/internal";
 import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
 import { batchesOfContents } from "@khonsu/core/tables";
 import { fromChunks } from "@khonsu/core/values";
@@ -24,7 +24,7 @@ export function writeValue(writer: Writer, value: Value): void {
 /** The indexes of a table are built when they are first used. */
 export function readValue(reader: Reader, key: string): Value {
   const chunks = readBatches(reader);
-  if (chunks.length > 0) return fromChunks(chunks) as PlainValue;
+  if (chunks.length > 0) return fromChunks(chunks) as BatchValue;
   const batch = readBatch(reader);
   const nextRowId = reader.varint();
   const rows = RowStore.over(

@@ -11,7 +11,7 @@ import {
   defineOf,
   emptyBatchOf,
   internalsOf,
-  type LoadOptions,
+  type TransferOptions,
   stageRows,
   type TableDefinition,
   withCount,
@@ -270,7 +270,7 @@ async function commit(store: StoreClient, checkedRows: CheckedRows): Promise<Loa
         partitions,
       }),
     );
-  const options: LoadOptions = {
+  const options: TransferOptions = {
     mode: adds ?? (definition === undefined ? "write" : "replace"),
     definition,
     ...(how.keyColumn !== undefined && { keyColumn: how.keyColumn || null }),

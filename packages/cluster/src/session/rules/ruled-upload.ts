@@ -12,7 +12,7 @@ import {
   isGuarded,
   isSamePartitioning,
   LargestValues,
-  type LoadOptions,
+  type TransferOptions,
   layoutOf,
   needsRules,
   omittedBy,
@@ -35,11 +35,11 @@ export interface SentUpload {
 export class CheckedUpload {
   readonly batches: CheckedBatches;
   /** Undefined if the rows suit every mode. */
-  readonly mode: LoadOptions["mode"];
+  readonly mode: TransferOptions["mode"];
   readonly explicit: LargestValues;
   readonly #transact: Transact;
 
-  private constructor(table: RuledTable, mode: LoadOptions["mode"], transact: Transact) {
+  private constructor(table: RuledTable, mode: TransferOptions["mode"], transact: Transact) {
     this.batches = new CheckedBatches(table);
     this.explicit = new LargestValues(table);
     this.mode = mode;
@@ -50,7 +50,7 @@ export class CheckedUpload {
   static async begin(
     key: string,
     first: RecordBatch,
-    mode: LoadOptions["mode"],
+    mode: TransferOptions["mode"],
     transact: Transact,
   ): Promise<CheckedUpload | "in memory" | undefined> {
     if (mode === "replace") return undefined;
@@ -89,7 +89,7 @@ export async function loadByRules(
   key: string,
   empty: RecordBatch,
   { checked, sender }: SentUpload,
-  { mode = "write", definition, isRestore = false, ...given }: LoadOptions,
+  { mode = "write", definition, isRestore = false, ...given }: TransferOptions,
 ): Promise<void> {
   const { store } = rules;
   const refuse = (why: string) => refusal(key, why);

@@ -1,6 +1,6 @@
 import {
   completeRow,
-  countRows,
+  countInRange,
   entryOf,
   type Found,
   keyOf,
@@ -208,7 +208,7 @@ class LocalTable implements TableAccess {
     this.#noteRange(query);
     this.#noteLockable({ query, range, found: [] }, undefined);
     if (this.buffer !== undefined) this.#noteReadBack(withOwnRows(reader, index, query, []));
-    return countRows(reader, index, range);
+    return countInRange(reader, index, range);
   }
 
   write(row: PendingRow, policy: ConflictPolicy): void {

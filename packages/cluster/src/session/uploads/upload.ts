@@ -4,7 +4,7 @@ import { type BatchInput, KhonsuError, type TransactionContext } from "@khonsu/c
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { checkKey } from "@khonsu/core/internal";
 import { refuseUnknownOptions } from "@khonsu/core/platform";
-import { emptyBatchOf, type LoadOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
+import { emptyBatchOf, type TransferOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { CheckedUpload, type SentUpload, type Transact } from "../rules/ruled-upload.ts";
 import { RowSender } from "./row-sender.ts";
@@ -18,14 +18,14 @@ export interface UploadOptions {
    * The mode in which the rows will be loaded. For a table with rules, more uploads can stream if it is
    * known.
    */
-  readonly mode?: LoadOptions["mode"];
+  readonly mode?: TransferOptions["mode"];
   /** @internal With the mode "replace": the definition that the table will get. */
-  readonly definition?: LoadOptions["definition"];
+  readonly definition?: TransferOptions["definition"];
 }
 
 /** A transaction of a cluster. */
 interface LoadingTransaction extends TransactionContext {
-  load(upload: Upload, options: LoadOptions): void;
+  load(upload: Upload, options: TransferOptions): void;
 }
 
 /** Dispose of it after the transaction, so that the shard immediately frees rows that were not committed. */
@@ -50,7 +50,7 @@ export class Upload implements AsyncDisposable, StagedRows {
   }
 
   /** The same as `tx.load`, for code that serves every kind of store. */
-  writeIn(tx: TransactionContext, options: LoadOptions): void {
+  writeIn(tx: TransactionContext, options: TransferOptions): void {
     // biome-ignore lint/correctness/noVoidTypeReturn: a write of a table with rules returns a promise
     return (tx as LoadingTransaction).load(this, options);
   }

@@ -6,7 +6,7 @@
 
 import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
-import { childTypes, layoutOf, strideOf } from "../layout.ts";
+import { childTypes, bufferLayoutOf, strideOf } from "../layout.ts";
 import { CHECKED, isMade, type MadeBatch } from "../make-batch.ts";
 import { storedName } from "../schema.ts";
 import { typeText } from "../type-text.ts";
@@ -81,7 +81,7 @@ function labelsOf(batch: RecordBatch): readonly string[] {
 
 function checkData(data: Data, type: DataType, name: string): void {
   const { length, offset } = data;
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   if (length === 0 || layout === "null") return;
   const atLeast = (have: number | undefined, need: number, what: string) => {
     if ((have ?? 0) < need)

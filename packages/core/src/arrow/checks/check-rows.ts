@@ -4,7 +4,7 @@
  * untrusted sources and those whose cells are read (AV-3), after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
-import { childTypes, type Layout, layoutOf, strideOf } from "../layout.ts";
+import { childTypes, type Layout, bufferLayoutOf, strideOf } from "../layout.ts";
 import { invalid } from "./check-batch.ts";
 
 /** Checking fewer rows again costs less than remembering their batch. */
@@ -25,7 +25,7 @@ export function checkRows(batch: RecordBatch): void {
 }
 
 function checkData(data: Data, type: DataType, name: string): void {
-  const layout = layoutOf(type);
+  const layout = bufferLayoutOf(type);
   checkChildren(type, layout, name);
   switch (layout) {
     case "bytes":

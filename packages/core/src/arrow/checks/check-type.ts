@@ -16,7 +16,7 @@ import {
   Type,
 } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
-import { childTypes, layoutOf } from "../layout.ts";
+import { childTypes, bufferLayoutOf } from "../layout.ts";
 
 const INT_BITS: readonly number[] = [8, 16, 32, 64];
 const DECIMAL_BITS: readonly number[] = [32, 64, 128, 256];
@@ -41,7 +41,7 @@ export const DEPTH_MAX = 256;
  */
 export function checkType(type: DataType, depth = 0): void {
   // It throws for a type that Arrow does not have.
-  layoutOf(type);
+  bufferLayoutOf(type);
   const wrong = depth > DEPTH_MAX ? `it is nested deeper than ${DEPTH_MAX} levels` : wrongIn(type);
   if (wrong !== undefined)
     throw new KhonsuError(

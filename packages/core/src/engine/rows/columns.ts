@@ -4,11 +4,11 @@ import { isNullAt } from "../../arrow/bitmap.ts";
 import { asBytes, type BufferArray, build, newArray } from "../../arrow/build-data.ts";
 import { byteString, type Cell, isAscii } from "../../cells/cell.ts";
 import { type CellType, dictionaryOf, isNumeric } from "../../cells/cell-types.ts";
-import { Column, fixedColumn, PATCHES_MAX } from "./column.ts";
+import { ChunkColumn, newFixedColumn, PATCHES_MAX } from "./column.ts";
 import { emptyHeapColumn, HeapColumn, hasOffsets, NO_BYTES } from "./heap-column.ts";
 
 /** Each chunk has its own dictionary, so unused values are freed without a pass over the table. */
-class DictionaryColumn extends Column {
+class DictionaryColumn extends ChunkColumn {
   readonly #indices = new Uint16Array(this.capacity);
   /** The first value is null. */
   #values: Cell[] = [null];
@@ -44,7 +44,7 @@ class DictionaryColumn extends Column {
     return build(type, size, nulls, { values: indices, bitmap }, { dictionary: new Vector([values]) });
   }
 
-  protected empty(capacity: number): Column {
+  protected empty(capacity: number): ChunkColumn {
     return new DictionaryColumn(this.type, capacity);
   }
 
@@ -80,14 +80,14 @@ class DictionaryColumn extends Column {
 }
 
 /** A form of a column that is always shared. */
-export abstract class ReadOnlyColumn extends Column {
+export abstract class ReadOnlyColumn extends ChunkColumn {
   override isShared = true;
 
   set(): void {
     throw new Error("Invariant RW-17: a shared column is copied before it is written");
   }
 
-  protected empty(capacity: number): Column {
+  protected empty(capacity: number): ChunkColumn {
     return emptyColumn(this.type, capacity);
   }
 }
@@ -107,7 +107,7 @@ class ArrowColumn extends ReadOnlyColumn {
     return this.type.storage === "dictionary" ? 0 : PATCHES_MAX;
   }
 
-  override copy(size: number, capacity: number): Column {
+  override copy(size: number, capacity: number): ChunkColumn {
     if (this.type.storage !== "dictionary") return super.copy(size, capacity);
     return new DictionaryColumn(this.type, capacity).fill(this.data!, size);
   }
@@ -138,10 +138,10 @@ class FixedBytesColumn extends ArrowColumn {
   }
 }
 
-export function emptyColumn(type: CellType, capacity: number): Column {
+export function emptyColumn(type: CellType, capacity: number): ChunkColumn {
   if (type.storage === "dictionary") return new DictionaryColumn(type, capacity);
   if (type.storage !== "bytes" && type.storage !== "encoded")
-    return fixedColumn(type, newArray(type.type, capacity));
+    return newFixedColumn(type, newArray(type.type, capacity));
   return emptyHeapColumn(type, capacity);
 }
 
@@ -150,13 +150,13 @@ function firstItems<A extends BufferArray>(array: A, count: number): A {
 }
 
 /** A shared column over the buffers of `data`, which has rows. */
-export function columnOver(type: CellType, data: Data): Column {
+export function columnOver(type: CellType, data: Data): ChunkColumn {
   const { length, values, valueOffsets } = data;
   if (hasOffsets(type.type)) {
     return new HeapColumn(type, firstItems(valueOffsets, length + 1), 1, values ?? NO_BYTES).over(data);
   }
   if (isNumeric(type) && !DataType.isBool(type.type))
-    return fixedColumn(type, firstItems(values, length)).over(data);
+    return newFixedColumn(type, firstItems(values, length)).over(data);
   const hasFixedBytes = DataType.isDecimal(type.type) || DataType.isFixedSizeBinary(type.type);
   return hasFixedBytes ? new FixedBytesColumn(type, data) : new ArrowColumn(type, data);
 }

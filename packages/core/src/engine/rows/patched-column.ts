@@ -9,7 +9,7 @@ import { gatherColumn } from "../../arrow/gather.ts";
 import { columnSize } from "../../arrow/logical-size.ts";
 import { allRowsOf, flattenRanges, pushRange, type RowRange, type SourceRows } from "../../arrow/ranges.ts";
 import { type Cell, estimatedHeapBytes, sizeOfCell, WIDE_BYTES_MIN } from "../../cells/cell.ts";
-import { type Column, PATCHES_MAX } from "./column.ts";
+import { type ChunkColumn, PATCHES_MAX } from "./column.ts";
 import { ReadOnlyColumn } from "./columns.ts";
 import { SegmentedColumn, type SlotRange } from "./segmented-column.ts";
 
@@ -17,13 +17,13 @@ import { SegmentedColumn, type SlotRange } from "./segmented-column.ts";
 const BYTES_MAX = 2 ** 18;
 
 export class PatchedColumn extends ReadOnlyColumn {
-  readonly #base: Column;
+  readonly #base: ChunkColumn;
   /** The newest write first. */
   readonly #slots: readonly number[];
   readonly #cells: readonly Cell[];
   readonly #bytes: number;
 
-  private constructor(base: Column, slots: readonly number[], cells: readonly Cell[], bytes: number) {
+  private constructor(base: ChunkColumn, slots: readonly number[], cells: readonly Cell[], bytes: number) {
     super(base.type, base.capacity);
     this.#base = base;
     this.#slots = slots;
@@ -36,7 +36,7 @@ export class PatchedColumn extends ReadOnlyColumn {
    *
    * @param slot an existing one, or the next
    */
-  static after(column: Column, slot: number, cell: Cell): PatchedColumn | undefined {
+  static after(column: ChunkColumn, slot: number, cell: Cell): PatchedColumn | undefined {
     if (#base in column) return column.#with(slot, cell);
     return column.patchesMax === 0 ? undefined : new PatchedColumn(column, [], [], 0).#with(slot, cell);
   }
@@ -46,7 +46,7 @@ export class PatchedColumn extends ReadOnlyColumn {
     return at < 0 ? this.#base.get(slot) : this.#cells[at]!;
   }
 
-  override copy(_size: number, capacity: number): Column {
+  override copy(_size: number, capacity: number): ChunkColumn {
     const copy = this.#base.copy(this.capacity, capacity);
     for (let i = this.#slots.length - 1; i >= 0; i--) copy.set(this.#slots[i]!, this.#cells[i]!);
     return copy;
@@ -73,7 +73,7 @@ export class PatchedColumn extends ReadOnlyColumn {
   }
 
   /** As `SegmentedColumn.after`. The newer cells become segments too. */
-  segmentedWith(writes: readonly SlotRange[]): Column | undefined {
+  segmentedWith(writes: readonly SlotRange[]): ChunkColumn | undefined {
     const ranges: RowRange[] = [];
     const slots = this.#sortedSlots();
     for (const slot of slots) pushRange(ranges, 0, slot, 1);

@@ -6,7 +6,7 @@ import type { Schema } from "apache-arrow";
 import { memoize } from "../../arrow/memoize.ts";
 import { sharedSchemaOf } from "../../arrow/schema.ts";
 import { compileCallOfEach } from "../../row-codec/row-makers.ts";
-import type { Column } from "./column.ts";
+import type { ChunkColumn } from "./column.ts";
 
 /** A CPU has only about this many cache misses in flight. */
 const COLUMNS_MAX = 16;
@@ -14,7 +14,7 @@ const COLUMNS_MAX = 16;
 /** Takes the result of a prefetch. The compiler would remove loads whose result is not used. */
 export const prefetched: Int32Array = new Int32Array(1);
 
-type Load = (columns: readonly Column[], slot: number) => number;
+type Load = (columns: readonly ChunkColumn[], slot: number) => number;
 
 export interface Prefetcher {
   readonly slots: Load;
@@ -27,8 +27,8 @@ const loadNothing: Load = () => 0;
 export function prefetcherFor(positions: readonly number[]): Prefetcher {
   const first = positions.slice(0, COLUMNS_MAX);
   return {
-    slots: compileCallOfEach<Column>(first, "prefetch") ?? loadNothing,
-    heaps: compileCallOfEach<Column>(first, "prefetchHeap") ?? loadNothing,
+    slots: compileCallOfEach<ChunkColumn>(first, "prefetch") ?? loadNothing,
+    heaps: compileCallOfEach<ChunkColumn>(first, "prefetchHeap") ?? loadNothing,
   };
 }
 

@@ -6,7 +6,7 @@ import type { Data } from "apache-arrow";
 import { columnSize } from "../../arrow/logical-size.ts";
 import type { Cell } from "../../cells/cell.ts";
 import type { CellType } from "../../cells/cell-types.ts";
-import { type Column, PATCHES_MAX } from "./column.ts";
+import { type ChunkColumn, PATCHES_MAX } from "./column.ts";
 import { columnOver, ReadOnlyColumn } from "./columns.ts";
 
 const SEGMENTS_MAX = 256;
@@ -19,7 +19,7 @@ interface Segment {
   /** Stands for the column that `data` is a slice of, and keeps in memory. */
   readonly origin: { readonly bytes: number };
   /** Undefined until a cell is read. */
-  column: Column | undefined;
+  column: ChunkColumn | undefined;
 }
 
 /** Cells for consecutive slots. The first is an existing slot, or the next. */
@@ -39,7 +39,7 @@ export class SegmentedColumn extends ReadOnlyColumn {
   }
 
   /** A column without dictionaries after writes. Undefined if it is not Arrow, or has too many segments. */
-  static after(column: Column, writes: readonly SlotRange[]): Column | undefined {
+  static after(column: ChunkColumn, writes: readonly SlotRange[]): ChunkColumn | undefined {
     const { type, data } = column;
     const segments = #segments in column ? [...column.#segments] : data && [segmentOf(0, data)];
     if (segments === undefined) return undefined;
@@ -86,7 +86,7 @@ export class SegmentedColumn extends ReadOnlyColumn {
     return segment;
   }
 
-  override copy(size: number, capacity: number): Column {
+  override copy(size: number, capacity: number): ChunkColumn {
     // Text is converted in bulk.
     if (this.type.storage !== "bytes") return super.copy(size, capacity);
     return columnOver(this.type, this.toArrow(size)).copy(size, capacity);

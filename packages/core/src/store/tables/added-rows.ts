@@ -2,7 +2,7 @@
 import type { RecordBatch } from "apache-arrow";
 import { checkUniqueKeys, isBulk, ROW_WRITES_MAX } from "../../engine/batch-rows.ts";
 import { bufferOf, Draft } from "../../engine/draft.ts";
-import { countRows } from "../../engine/range-scan.ts";
+import { countInRange } from "../../engine/range-scan.ts";
 import { RowBuffer } from "../../engine/row-buffer.ts";
 import { isTableBy, Table } from "../../engine/table.ts";
 import { definitionOf, NEWEST } from "../../engine/value.ts";
@@ -94,7 +94,7 @@ function tryRows(
 function canAppend(open: OpenTable, { rows }: RowBuffer, checksTable: boolean): boolean {
   const { ordered, numRows } = open.table.rows;
   // The ordered dictionaries of an emptied table start again (AV-24), which no change record expresses.
-  if (ordered !== undefined && numRows > 0 && countRows(open, 0, { index: "", low: FIRST, high: LAST }) === 0)
+  if (ordered !== undefined && numRows > 0 && countInRange(open, 0, { index: "", low: FIRST, high: LAST }) === 0)
     return false;
   return rows.every(
     ({ key }) =>

@@ -29,7 +29,7 @@ export function ownLayout(state: TransactionState, name: string): PartitionLayou
 }
 
 /** All copies are equally near. */
-export function partitionKey({ keys }: PartitionLayout, number = 0): string {
+export function keyOfPartition({ keys }: PartitionLayout, number = 0): string {
   return keys[number]!;
 }
 
@@ -54,7 +54,7 @@ export function withPartitionRows(
 ): Contents {
   const layout = state.host.hasDefinitions && contents.numRows === 0 ? ownLayout(state, name) : undefined;
   if (layout === undefined) return contents;
-  const parts = keysToRead({ partition: partitionKey }, layout, undefined).map((key) => {
+  const parts = keysToRead({ partition: keyOfPartition }, layout, undefined).map((key) => {
     const part = readContents(state, scope, key, isLookup);
     if (part === undefined) throw missingPartition(layout, key);
     return part;

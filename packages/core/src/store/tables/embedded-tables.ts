@@ -25,7 +25,7 @@ import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { put, startOf, stepsOf } from "../../transaction/writes.ts";
 import { append, upsert } from "./added-rows.ts";
 import { changeDefinition, requireDefinitions } from "./definition-writes.ts";
-import { ownLayout, partitionKey, readRows, rulesOf } from "./embedded-partitions.ts";
+import { ownLayout, keyOfPartition, readRows, rulesOf } from "./embedded-partitions.ts";
 import { keyColumnOf, OpenTable } from "./open-table.ts";
 
 /** It has no state of its own, so a transaction may have any number of them. */
@@ -61,7 +61,7 @@ export class EmbeddedTables implements TableStore, HandleStore {
   }
 
   partition(layout: PartitionLayout, number: number | undefined): string {
-    return partitionKey(layout, number);
+    return keyOfPartition(layout, number);
   }
 
   nearby(): undefined {}

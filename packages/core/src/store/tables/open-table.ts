@@ -11,7 +11,7 @@ import type { TableAccess } from "../../access/table-access.ts";
 import { emptyBatchOf } from "../../arrow/batch-of-columns.ts";
 import { type HiddenRuns, hiddenRunsIn } from "../../engine/hidden-runs.ts";
 import type { RowIndex } from "../../engine/indexes/row-index.ts";
-import { countRows, selectRows } from "../../engine/range-scan.ts";
+import { countInRange, selectRows } from "../../engine/range-scan.ts";
 import { type Baselines, type PendingRow, RowBuffer } from "../../engine/row-buffer.ts";
 import { isTableBy, Table } from "../../engine/table.ts";
 import { completeRow, entryOf, type Found, rowKeyOf, type TableReader } from "../../engine/table-reader.ts";
@@ -264,7 +264,7 @@ export class OpenTable implements TableAccess, TableReader, DeferredRead {
     if (reads !== undefined && range.low === FIRST && range.high === LAST) reads.hasCount = true;
     else reads?.addRange(range);
     if (reads !== undefined && this.buffer !== undefined) this.noteOwnRange(this.buffer, index, range);
-    return countRows(this, index, range);
+    return countInRange(this, index, range);
   }
 
   private noteOwnRange(buffer: RowBuffer, index: number, range: IndexRange): void {
