@@ -19,7 +19,7 @@ export async function routeApp(tx: TransactionContext, app: App): Promise<Routed
   const partitions = new Map<string, number>();
   for (const name of Object.keys(app.tables)) {
     const isPartitioned = partitionColumnsOf(app.tables, name).length > 0;
-    const metadata = isPartitioned ? await internalsOf(tx).batchTable!(name).metadata() : undefined;
+    const metadata = isPartitioned ? await internalsOf(tx).batchTable(name).metadata() : undefined;
     partitions.set(name, metadata?.definition?.partitioning?.count ?? 0);
   }
   return routedBy(app, partitions);

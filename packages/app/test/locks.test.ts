@@ -1,6 +1,6 @@
 /** AP-4, TX-72: a call that meets a lock, or needs a reservation, leaves its batch at once. */
 import type { TransactionContext } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
+import { clusterInternalsOf } from "@khonsu/core/tables";
 import { describe, expect, test } from "vitest";
 import { Item, Label, Order, OWN, openShops, type ShopBody, Till, type Timed } from "./shops.ts";
 import { resultsOf } from "./stores.ts";
@@ -183,7 +183,7 @@ test("a batch that reads a row after its lock has gone sees what was committed b
   const decided = Promise.withResolvers<void>();
   const reading = store.transact(async (tx) => {
     const tills = tx.table("tills", Till);
-    internalsOf(tx).insteadOfWaiting!(() => expect.unreachable());
+    clusterInternalsOf(tx)!.insteadOfWaiting(() => expect.unreachable());
     tx.savepoint("call");
     // The first read takes the snapshot, and the second one opens the replica's table.
     for (const _ of [1, 2]) await tills.get(neighbour);

@@ -66,7 +66,7 @@ const requestOf = (subject: TestStore, name: string, shop: number) => ({
 const read = <T>({ runtime, store }: TestStore, body: (tx: TransactionContext) => T) =>
   runtime.settle(store.transact(body));
 const rowsOf = (subject: TestStore, key: string) =>
-  read(subject, async (tx) => (await internalsOf(tx).listTables!({ key }))[0]?.rows);
+  read(subject, async (tx) => (await internalsOf(tx).listTables({ key }))[0]?.rows);
 
 test("an argument names the partition of the row with that value, whatever its form", () => {
   const Row = rowType({ n: new Int64(), text: new Utf8() }, { key: ["n", "text"] });

@@ -24,6 +24,8 @@ export type { CommitTimestamp } from "./isolation/timestamp.ts";
 export type { KeySelection } from "./key.ts";
 export type { LiveOptions, LiveQuery, LiveStore } from "./live/live-options.ts";
 export { KeyedTable, type TableIndex } from "./row-api/keyed-table.ts";
+export { type Row, RowCodec } from "./row-codec/row-codec.ts";
+export { type Runtime, systemRuntime } from "./runtime.ts";
 export { createdAt, serial, uuid, withDefault } from "./schema/column-defaults.ts";
 export {
   type Column,
@@ -58,7 +60,6 @@ export type {
   ValuesOf,
 } from "./schema/index-values.ts";
 export type { PartitionOptions, WantedPartitioning } from "./schema/partitioning.ts";
-export { type Row, RowCodec } from "./row-codec/row-codec.ts";
 export type { SomeRowType } from "./schema/row-type.ts";
 export {
   type IndexColumns,
@@ -83,7 +84,6 @@ export type {
   RuleValue,
   TableRules,
 } from "./schema/rules.ts";
-export { type Runtime, systemRuntime } from "./runtime.ts";
 export { MemoryStorage } from "./storage/memory-storage.ts";
 export type {
   CommitRecord,

@@ -46,23 +46,25 @@ export { CellTable } from "./row-api/cell-table.ts";
 export { checkRow, type HandleStore } from "./row-api/keyed-table.ts";
 export { columnsIn } from "./row-api/range-query.ts";
 export {
-  type TransferOptions,
   loadRows,
   orEmpty,
   type StagedRows,
   stageRows,
+  type TransferOptions,
   type UploadingStore,
   versionOfValue,
 } from "./row-api/table-transfer.ts";
 export {
   aboveStored,
+  type ClusterInternals,
+  clusterInternalsOf,
   internalsOf,
+  offeredInternalsOf,
   type RemoteAccess,
   type TransactionInternals,
   verifyReferences,
   type Wait,
 } from "./row-api/transaction-internals.ts";
-export { decimalOfUnits } from "./schema/column-types.ts";
 export {
   columnsOfKey,
   inferredKey,
@@ -73,6 +75,23 @@ export {
   ownKeyOf,
   plainKeyName,
 } from "./row-codec/composite-key.ts";
+export { haveSameValues } from "./row-codec/recode.ts";
+export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
+export { conformGiven } from "./rules/batch-writes.ts";
+export type { CascadeCount } from "./rules/cascade-counts.ts";
+export { omittedBy } from "./rules/defaults.ts";
+export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
+export { needsRules } from "./rules/needs-rules.ts";
+export { CheckedBatches } from "./rules/references.ts";
+export type { RowEdit } from "./rules/row-writes.ts";
+export { RuledTable } from "./rules/ruled-table.ts";
+export type { OwnCommit } from "./rules/sequences/counter.ts";
+export { LargestValues } from "./rules/sequences/largest-values.ts";
+export { carryMarks, restoreMarks } from "./rules/sequences/sequence-marks.ts";
+export { Sequences } from "./rules/sequences/sequences.ts";
+export { TransactionSequences } from "./rules/sequences/transaction-sequences.ts";
+export { TransactionRules } from "./rules/transaction-rules.ts";
+export { decimalOfUnits } from "./schema/column-types.ts";
 export type { BoundOf, IfUnknown } from "./schema/index-values.ts";
 export { ownRowType } from "./schema/own-row-type.ts";
 export {
@@ -82,8 +101,6 @@ export {
   isSamePartitioning,
   withCount,
 } from "./schema/partitioning.ts";
-export { haveSameValues } from "./row-codec/recode.ts";
-export { keyValueOf, type RowKey } from "./row-codec/row-key.ts";
 export type { SomeRowType } from "./schema/row-type.ts";
 export {
   columnsOfCondition,
@@ -92,20 +109,6 @@ export {
   withColumns,
   withReferringColumns,
 } from "./schema/rules.ts";
-export { conformGiven } from "./rules/batch-writes.ts";
-export type { CascadeCount } from "./rules/cascade-counts.ts";
-export type { OwnCommit } from "./rules/sequences/counter.ts";
-export { omittedBy } from "./rules/defaults.ts";
-export { defaultOptionsOf, defineTables } from "./rules/define-tables.ts";
-export { LargestValues } from "./rules/sequences/largest-values.ts";
-export { needsRules } from "./rules/needs-rules.ts";
-export { CheckedBatches } from "./rules/references.ts";
-export type { RowEdit } from "./rules/row-writes.ts";
-export { RuledTable } from "./rules/ruled-table.ts";
-export { carryMarks, restoreMarks } from "./rules/sequences/sequence-marks.ts";
-export { Sequences } from "./rules/sequences/sequences.ts";
-export { TransactionRules } from "./rules/transaction-rules.ts";
-export { TransactionSequences } from "./rules/sequences/transaction-sequences.ts";
 export { RANGES, SEQUENCES } from "./system-tables.ts";
 export {
   decodeTableChange,

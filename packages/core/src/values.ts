@@ -11,7 +11,7 @@ export { checkRows } from "./arrow/checks/check-rows.ts";
 export { concatWidening, doAllValuesFit, gatherRows, narrowed, withUsedValues } from "./arrow/concat.ts";
 export { hasDictionaries, indexCapacity, widestSchema } from "./arrow/dictionaries/index-types.ts";
 export type { KeyValue } from "./arrow/key-value.ts";
-export { childTypes, hasLargeOffsets, bufferLayoutOf, someType } from "./arrow/layout.ts";
+export { bufferLayoutOf, childTypes, hasLargeOffsets, someType } from "./arrow/layout.ts";
 export { rangesOfSize } from "./arrow/logical-size.ts";
 export { nullRowBytes } from "./arrow/null-column.ts";
 export type { RowRange } from "./arrow/ranges.ts";

@@ -89,7 +89,7 @@ function followedKeys(): () => string[] {
 }
 
 async function keysOf(table: string, ...shops: readonly number[]): Promise<string[]> {
-  const metadata = await db.transact((tx) => internalsOf(tx).batchTable!(table).metadata());
+  const metadata = await db.transact((tx) => internalsOf(tx).batchTable(table).metadata());
   const layout = layoutOf(table, metadata!.definition)!;
   return [...new Set(shops.map((shop) => layout.keys[layout.numberOf(["shop"], [shop])!]!))].sort();
 }

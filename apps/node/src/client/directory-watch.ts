@@ -63,7 +63,7 @@ async function look(directory: string, selection: Selection): Promise<Contents |
     await using db = await Khonsu.open({ storage: await LevelStorage.open(copy) });
     using tx = db.begin({ readOnly: true });
     const keys = new Map<string, Stored>();
-    for await (const [key, batch, layout] of internalsOf(tx).scanStored!(toScan(selection))) {
+    for await (const [key, batch, layout] of internalsOf(tx).scanStored(toScan(selection))) {
       keys.set(key, { version: layout === undefined ? tx.version(key) : undefined, batch });
       for (const each of layout?.keys.slice(0, layout.isCopied ? 1 : undefined) ?? []) {
         // A restore that has not ended leaves some out.

@@ -35,8 +35,8 @@ export async function scanRows(store: StoreClient, selection: Selection): Promis
 export async function scanKeys(store: StoreClient, selection: Selection): Promise<RecordBatch> {
   const rows = await store.transact(async (tx) => {
     const found: PlainRow[] = [];
-    for await (const [key, { numRows }, layout] of internalsOf(tx).scanStored!(toScanOptions(selection))) {
-      const rows = layout === undefined ? numRows : (await internalsOf(tx).listTables!({ key }))[0]!.rows;
+    for await (const [key, { numRows }, layout] of internalsOf(tx).scanStored(toScanOptions(selection))) {
+      const rows = layout === undefined ? numRows : (await internalsOf(tx).listTables({ key }))[0]!.rows;
       found.push({ [KEY_COLUMN]: key, rows, version: (await versionOfValue(tx, key)) ?? null });
     }
     return found;

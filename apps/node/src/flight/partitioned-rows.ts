@@ -20,7 +20,7 @@ export async function partitionedTable(
   tx: ClusterTransaction,
   key: string,
 ): Promise<TableSummary | undefined> {
-  return (await internalsOf(tx).listTables!({ key })).find(({ partitions }) => partitions !== undefined);
+  return (await internalsOf(tx).listTables({ key })).find(({ partitions }) => partitions !== undefined);
 }
 
 /** The keys with a prefix, in order. */
@@ -28,7 +28,7 @@ export async function* scanTables(
   tx: ClusterTransaction,
   prefix: string,
 ): AsyncGenerator<Scanned, void, undefined> {
-  for await (const [key, batch, layout] of internalsOf(tx).scanStored!({ prefix }))
+  for await (const [key, batch, layout] of internalsOf(tx).scanStored({ prefix }))
     yield layout === undefined ? { key, batch } : (await partitionedTable(tx, key))!;
 }
 

@@ -120,7 +120,7 @@ export class StoredFlights implements FlightSource {
 
   async #table(key: string): Promise<Table | PartitionedTable | undefined> {
     const read = async (tx: ClusterTransaction) => {
-      const metadata = await internalsOf(tx).batchTable!(key).metadata();
+      const metadata = await internalsOf(tx).batchTable(key).metadata();
       return layoutOf(key, metadata?.definition) === undefined ? tx.readTable(key) : "partitioned";
     };
     for (;;) {

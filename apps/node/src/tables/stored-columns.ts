@@ -17,7 +17,7 @@ export async function storedTable(
   key: string,
   adds: boolean,
 ): Promise<StoredTable | undefined> {
-  return (await internalsOf(tx).listTables!({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY }))[0];
+  return (await internalsOf(tx).listTables({ key, bytesMin: adds ? 0 : Number.POSITIVE_INFINITY }))[0];
 }
 
 /** The schema to convert rows to. */

@@ -32,7 +32,7 @@ export async function* findTables(
   }))
     .filter(({ key }) => contains(range, key))
     .sort((a, b) => (a.key < b.key ? -1 : 1));
-  for await (const [key, rows, layout] of internalsOf(tx).scanStored!(options)) {
+  for await (const [key, rows, layout] of internalsOf(tx).scanStored(options)) {
     while (unmarked.length > 0 && unmarked[0]!.key <= key) {
       const table = unmarked.shift()!;
       if (table.key !== key) yield table;

@@ -39,7 +39,7 @@ export class WatchedTables {
   /** Reads a table again, after changes that no watch has reported. */
   async load(tx: TransactionContext, table: TableName): Promise<void> {
     for (const name of this.#parts.keys()) if (name.startsWith(`${table} `)) this.#parts.delete(name);
-    const [listed] = await internalsOf(tx).listTables!({ key: table });
+    const [listed] = await internalsOf(tx).listTables({ key: table });
     const range = { low: table, high: table, isHighIncluded: true };
     for (const key of layoutOf(table, listed!.definition)?.keys.filter((each) => isWatched(range, each)) ?? [
       table,

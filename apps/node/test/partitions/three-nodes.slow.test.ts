@@ -245,7 +245,7 @@ test("the data page shows one table, in the order of its key", async () => {
 test("while the shard of the marker is down, only statements that need its rows fail", async () => {
   const { shards } = await report();
   const nodeOf = (shard: number) => shards.find((each) => each.shard === shard)!.leader!;
-  const [table] = await client.transact((tx) => internalsOf(tx).listTables!({ key: "eu/sales" }));
+  const [table] = await client.transact((tx) => internalsOf(tx).listTables({ key: "eu/sales" }));
   const layout = layoutOf("eu/sales", table!.definition)!;
   const down = nodeOf(new KeyMap({ shardCount: 6 }).shardOf("eu/sales"));
   const isDown = (shop: number) =>

@@ -73,7 +73,7 @@ async function khonsu(cluster: ProcessCluster, ...args: string[]): Promise<void>
 
 async function expectServed({ addresses }: ProcessCluster, changed: string): Promise<void> {
   await using client = await connectCluster({ addresses });
-  const [table] = await client.transact((tx) => internalsOf(tx).listTables!({ key: "sales" }));
+  const [table] = await client.transact((tx) => internalsOf(tx).listTables({ key: "sales" }));
   console.log(`table: ${table!.bytes >> 20} MiB`);
   expect(table!.bytes).toBeGreaterThan(LIMIT_MIB * 2 ** 20);
   expect(await client.transact((tx) => tx.table("sales").count())).toBe(ROWS);

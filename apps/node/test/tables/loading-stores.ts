@@ -76,7 +76,7 @@ export function inEachStore(declare: (loader: Loader) => void): void {
       loader.store = await open();
       return async () => {
         await using store = loader.store;
-        const tables = await store.transact((tx) => internalsOf(tx).listTables!());
+        const tables = await store.transact((tx) => internalsOf(tx).listTables());
         // The tests give a child a name that sorts before that of its parent.
         for (const { key } of tables) await store.transact((tx) => tx.delete(key));
       };

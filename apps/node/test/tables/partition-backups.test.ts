@@ -154,7 +154,7 @@ describe.each([
         async transact(body, options) {
           if (isCut) throw new Error("killed");
           const result = await store.transact(body, options);
-          const [sales] = await store.transact((tx) => internalsOf(tx).listTables!({ key: "sales" }));
+          const [sales] = await store.transact((tx) => internalsOf(tx).listTables({ key: "sales" }));
           isCut = sales!.partitions!.length === 2;
           return result;
         },

@@ -83,7 +83,7 @@ describe.each([
   const summary = () =>
     store.transact(async (tx) => {
       const rows = (await tx.read("visits"))!;
-      const { partitioning } = (await internalsOf(tx).listTables!({ key: "visits" }))[0]!.definition!;
+      const { partitioning } = (await internalsOf(tx).listTables({ key: "visits" }))[0]!.definition!;
       return [rows.numRows, [...rows.getChild("n")!].reduce((a, b) => a + b, 0), partitioning?.count];
     });
 

@@ -30,7 +30,7 @@ inEachStore((it) => {
   );
   const all = () => Promise.all(["shops", "orders", "lines", "notes"].map((name) => it.rows(name)));
   const definitions = async () =>
-    (await it.store.transact((tx) => internalsOf(tx).listTables!())).flatMap(({ key, definition }) =>
+    (await it.store.transact((tx) => internalsOf(tx).listTables())).flatMap(({ key, definition }) =>
       key.startsWith("khonsu.") ? [] : definition,
     );
   const byPrefix = (cascade: boolean) => {

@@ -68,7 +68,7 @@ function snapshotOf(store: StoreClient) {
 
 function contentOf(store: StoreClient) {
   return store.transact(async (tx) => {
-    const [table] = await internalsOf(tx).listTables!({ key: "tills" });
+    const [table] = await internalsOf(tx).listTables({ key: "tills" });
     const columns = table!.schema.fields.map((each) => `${each} ${each.nullable}`);
     const { rows } = await tx.table("tills").page({ limit: 1000 });
     return { columns, definition: table!.definition, rows: rows as Row[] };

@@ -32,7 +32,7 @@ async function expectSetNull(store: StoreClient): Promise<void> {
 }
 
 const definitionText = async (tx: TransactionContext, key: string) =>
-  encodeDefinition((await internalsOf(tx).batchTable!(key).metadata())!.definition!);
+  encodeDefinition((await internalsOf(tx).batchTable(key).metadata())!.definition!);
 
 test("a stored backup keeps the columns, through a cluster and a store on disk", async () => {
   await using client = await connect({ address: cluster.addresses });

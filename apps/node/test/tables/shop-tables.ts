@@ -44,10 +44,10 @@ export function shopRows(store: StoreClient): Promise<unknown[][]> {
 /** PT-1, PT-2: each table has exactly its partitions, which have its definition and their own rows. */
 export async function expectWholeTables(store: StoreClient): Promise<void> {
   await store.transact(async (tx) => {
-    const expected = (await internalsOf(tx).listTables!()).flatMap(({ key, definition }) =>
+    const expected = (await internalsOf(tx).listTables()).flatMap(({ key, definition }) =>
       (layoutOf(key, definition)?.keys ?? []).map((partition) => [partition, definition] as const),
     );
-    const stored = await internalsOf(tx).listTables!({ prefix: PARTITION_PREFIX });
+    const stored = await internalsOf(tx).listTables({ prefix: PARTITION_PREFIX });
     const partitions = stored.filter(({ definition }) => definition?.partitioning);
     expect(new Map(partitions.map(({ key, definition }) => [key, definition]))).toEqual(new Map(expected));
     for (const { key, definition } of partitions) {
@@ -60,7 +60,7 @@ export async function expectWholeTables(store: StoreClient): Promise<void> {
 
 export function deleteAll(store: StoreClient): Promise<void> {
   return store.transact(async (tx) => {
-    const keys = (await internalsOf(tx).listTables!()).map(({ key }) => key);
+    const keys = (await internalsOf(tx).listTables()).map(({ key }) => key);
     for (const key of ["sales", "gifts", ...keys]) await tx.delete(key);
   });
 }

@@ -81,7 +81,7 @@ async function resume(
   routes.resume(periods);
   // A row type need not have the number of partitions, and a call would ask the shard of the marker (PT-13).
   const learnLayout = (name: string) =>
-    store.transact(async (tx) => void (await internalsOf(tx).batchTable!(name).metadata()), {
+    store.transact(async (tx) => void (await internalsOf(tx).batchTable(name).metadata()), {
       timeout: environment.limits.timeoutMs,
     });
   await Promise.allSettled(partitionedTablesOf(given).map(learnLayout));

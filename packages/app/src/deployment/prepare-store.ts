@@ -6,7 +6,7 @@
 import { date, rowType, type TransactionContext } from "@khonsu/core";
 import { Utf8 } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { internalsOf } from "@khonsu/core/tables";
+import { offeredInternalsOf } from "@khonsu/core/tables";
 import type { App, Migration, TableTypes } from "../definition.ts";
 import { type AppStore, SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
@@ -131,7 +131,7 @@ async function commitAll(
 ) {
   const commit = async (body: (tx: TransactionContext) => Promise<string[]>, maxRetries?: number) => {
     const inSteps = async (tx: TransactionContext): Promise<string[]> => {
-      await internalsOf(tx).nextStep?.();
+      await offeredInternalsOf(tx).nextStep?.();
       return body(tx);
     };
     for (const name of await transact(deployment, inSteps, maxRetries))
@@ -141,7 +141,7 @@ async function commitAll(
     await tx.defineTable(MIGRATIONS, MigrationRow);
     // If another node has run them all, the tables already have their final form.
     if ((await pendingOf(tx, pending)).length > 0) await declarations.declareEarly(tx);
-    await internalsOf(tx).nextStep?.();
+    await offeredInternalsOf(tx).nextStep?.();
     return [];
   };
   const run = async (tx: TransactionContext, some: Migrations): Promise<string[]> => {
@@ -151,7 +151,7 @@ async function commitAll(
       deployment.onMigration?.(name);
       await tx.table(MIGRATIONS, MigrationRow).insert({ name, ranAt: new Date(wallClock()) });
       await runMigration(migration, tx, declarations, await jobsOfMigration(tx, deployment));
-      await internalsOf(tx).nextStep?.();
+      await offeredInternalsOf(tx).nextStep?.();
       names.push(name);
     }
     if (some.at(-1) === pending.at(-1)) await declarations.declareFinally(tx);

@@ -4,7 +4,7 @@
  */
 import type { AlterOptions, MaybePromise, TableDescription, TransactionContext } from "@khonsu/core";
 import { codeOf } from "@khonsu/core/errors";
-import { internalsOf } from "@khonsu/core/tables";
+import { offeredInternalsOf } from "@khonsu/core/tables";
 import { type Migration, type TableTypes, tablesIn } from "../definition.ts";
 import type { CallJobs } from "../execution/call.ts";
 import type { Declarations } from "./declarations.ts";
@@ -25,7 +25,7 @@ export async function runMigration(
     alterations.push(new Alteration(altering));
     return alterations.at(-1);
   };
-  await internalsOf(tx).withRules?.((rules) => {
+  await offeredInternalsOf(tx).withRules?.((rules) => {
     rules.isMigration = true;
   });
   await migration.run({ tables: tablesIn(tx, declarations.types), tx: withAlter(tx, alter), jobs });

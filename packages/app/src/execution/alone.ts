@@ -1,6 +1,6 @@
 /** Runs a call as a transaction of its own. Queries always do, and mutations that cannot share one. */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
-import { internalsOf } from "@khonsu/core/tables";
+import { clusterInternalsOf, offeredInternalsOf } from "@khonsu/core/tables";
 import { isAppError } from "../errors.ts";
 import { refusal } from "../reply.ts";
 import { isPartitionRoute, routeFor } from "../route.ts";
@@ -48,7 +48,7 @@ export class AloneRunner {
         if (supervisor !== undefined) await isolate(supervisor);
         running = tx;
         const reply = await runBody(call, tx, this.#environment);
-        await internalsOf(tx).finishOperations?.();
+        await offeredInternalsOf(tx).finishOperations?.();
         return reply;
       } catch (error) {
         // A nested transaction that the body has left open would replace the error.
@@ -70,7 +70,8 @@ export class AloneRunner {
         return failureReply(call, error, this.#environment);
       }
     };
-    const awaitsOwnPromise = () => running !== undefined && internalsOf(running).isAwaitingStore !== true;
+    const awaitsOwnPromise = () =>
+      running !== undefined && offeredInternalsOf(running).isAwaitingStore !== true;
     const endHold = call.position && holdPosition(call.position, awaitsOwnPromise, this.#environment);
     try {
       return await this.#transact(call, body);
@@ -110,7 +111,7 @@ export class AloneRunner {
     try {
       return await this.#store.transact(async (tx) => {
         const { route } = call.definition;
-        if (isPartitionRoute(route)) internalsOf(tx).routeTo?.(routeFor(route, call.args));
+        if (isPartitionRoute(route)) clusterInternalsOf(tx)?.routeTo(routeFor(route, call.args));
         const outcomes = outcome && new OwnRowOutcomes(outcome.route, tx, this.#environment);
         const stored = outcomes && (await outcomes.find(outcome.key));
         if (stored !== undefined) return stored;

@@ -1,6 +1,6 @@
 /** One attempt of a batch: its calls run one after the other in one transaction, each above a savepoint. */
 import type { TransactionContext } from "@khonsu/core";
-import { internalsOf, type RemoteAccess, type Wait } from "@khonsu/core/tables";
+import { clusterInternalsOf, type RemoteAccess, type Wait } from "@khonsu/core/tables";
 import { errorCodeOf, errorReply, mayBeResent } from "../reply.ts";
 import { isPartitionRoute } from "../route.ts";
 import { BatchTime } from "./batch-time.ts";
@@ -98,7 +98,7 @@ export class BatchAttempt {
     const isCrossing = this.#otherShard !== undefined;
     let hasBegun = false;
     // This marks the transaction as a batch before its first read, which then needs no read index (TX-71).
-    internalsOf(tx).insteadOfWaiting?.(undefined);
+    clusterInternalsOf(tx)?.insteadOfWaiting(undefined);
     while (replies.length < calls.length && !this.isFull) {
       const call = calls[replies.length]!;
       if (call.position?.mayFollow(this.follows) === false) {
@@ -110,7 +110,7 @@ export class BatchAttempt {
       const finding = key === undefined ? undefined : outcomes.find(key);
       let reply = finding instanceof Promise ? await finding : finding;
       // The lookup has taken the snapshot in this shard, whose rows the calls are likelier to conflict on.
-      if (!hasBegun && isCrossing) internalsOf(tx).readAhead?.(calls.map(({ remote }) => remote!));
+      if (!hasBegun && isCrossing) clusterInternalsOf(tx)?.readAhead(calls.map(({ remote }) => remote!));
       // The further calls continue in the same turn, or in one that the store or their scope has isolated.
       if (!hasBegun && supervisor !== undefined) await isolate(supervisor);
       hasBegun = true;
@@ -125,8 +125,8 @@ export class BatchAttempt {
         tx.savepoint(SAVEPOINT);
         const end = await this.#runCall(call, scope, departure);
         // The commit may have to read a marker.
-        if (isPartitionRoute(call.route)) internalsOf(tx).routeTo?.(call.route);
-        internalsOf(tx).insteadOfWaiting?.(undefined);
+        if (isPartitionRoute(call.route)) clusterInternalsOf(tx)?.routeTo(call.route);
+        clusterInternalsOf(tx)?.insteadOfWaiting(undefined);
         // TX-70: its reads have failed through no fault of its own, and so will the commit.
         if (end.kind === "evicted" && this.#prediction?.hasHeld === false) {
           this.isFull = true;
@@ -193,9 +193,9 @@ export class BatchAttempt {
    */
   #runCall(call: BatchedCall, scope: CallScope, departure: Departure): Promise<CallEnd> {
     const { tx } = this;
-    const internals = internalsOf(tx);
+    const cluster = clusterInternalsOf(tx);
     let hasLeft = false;
-    internals.insteadOfWaiting?.((wait) => {
+    cluster?.insteadOfWaiting((wait) => {
       if (!hasLeft && call.waitCount < WAITS_MAX) departure.wait = wait;
       hasLeft = true;
       return scope.evict();
@@ -209,7 +209,7 @@ export class BatchAttempt {
         hasLeft = true;
         return scope.evict();
       };
-      internals.routeTo?.(call.route, onLeave, this.#otherShard);
+      cluster?.routeTo(call.route, onLeave, this.#otherShard);
     }
     return scope.run(call, batchedTransaction(tx, scope, call.name));
   }

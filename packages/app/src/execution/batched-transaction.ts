@@ -19,7 +19,7 @@ import type {
   TransactionContext,
   Unchecked,
 } from "@khonsu/core";
-import { internalsOf, type TransactionInternals, verifyReferences } from "@khonsu/core/tables";
+import { offeredInternalsOf, type TransactionInternals, verifyReferences } from "@khonsu/core/tables";
 import { guardedHook } from "./call.ts";
 import type { CallScope } from "./call-scope.ts";
 
@@ -219,7 +219,7 @@ class BatchedTable implements AnyTable {
 
   /** An upsert that omits such a column keeps its value. */
   #hasDefault(name: string): boolean {
-    const rules = [this.#type!.rules, internalsOf(this.#tx).knownRules?.(this.#key)];
+    const rules = [this.#type!.rules, offeredInternalsOf(this.#tx).knownRules?.(this.#key)];
     return rules.some((each) => each?.defaults.some(({ column }) => column === name));
   }
 

@@ -1,6 +1,6 @@
 /** One run of a call's body, under its deadline and the node's supervisor. */
 import type { TransactionContext } from "@khonsu/core";
-import { internalsOf, verifyReferences } from "@khonsu/core/tables";
+import { offeredInternalsOf, verifyReferences } from "@khonsu/core/tables";
 import { tablesIn } from "../definition.ts";
 import { resultReply } from "../reply.ts";
 import { type Call, withinLimit } from "./call.ts";
@@ -66,7 +66,7 @@ export class BodyRun implements AppCode {
     const deadline = new Deadline(call, startedAt, environment);
     let reply: string | undefined;
     let error: unknown;
-    internalsOf(tx).guardOperations?.(deadline.check);
+    offeredInternalsOf(tx).guardOperations?.(deadline.check);
     try {
       const taken = call.takeArguments();
       const args = taken instanceof Promise ? await taken : taken;
@@ -94,7 +94,7 @@ export class BodyRun implements AppCode {
   #end(): boolean {
     if (this.#isEnded) return false;
     this.#isEnded = true;
-    internalsOf(this.#tx).guardOperations?.(undefined);
+    offeredInternalsOf(this.#tx).guardOperations?.(undefined);
     this.#environment.supervisor?.leave(this);
     return true;
   }

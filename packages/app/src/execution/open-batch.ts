@@ -1,5 +1,5 @@
 /** A batch until all of its calls are answered or queued again, as the next batch sees it. */
-import { internalsOf } from "@khonsu/core/tables";
+import { clusterInternalsOf } from "@khonsu/core/tables";
 import type { BatchAttempt, PredictedAttempt } from "./batch.ts";
 
 export interface PreviousBatch extends PredictedAttempt {
@@ -33,12 +33,12 @@ export class OpenBatch {
   }
 
   get mayBePredicted(): boolean {
-    return this.#attempt !== undefined && internalsOf(this.#attempt.tx).predictCommit !== undefined;
+    return this.#attempt !== undefined && clusterInternalsOf(this.#attempt.tx) !== undefined;
   }
 
   predict(): PredictedAttempt | undefined {
     const attempt = this.#attempt;
-    const prediction = attempt && internalsOf(attempt.tx).predictCommit?.();
+    const prediction = attempt && clusterInternalsOf(attempt.tx)?.predictCommit();
     return prediction && { attempt: attempt!, prediction };
   }
 }

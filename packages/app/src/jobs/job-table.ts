@@ -5,7 +5,7 @@
  */
 import { date, optional, type PageOptions, type RowOf, rowType, type TransactionContext } from "@khonsu/core";
 import { Float64, Int32, Utf8 } from "@khonsu/core/apache-arrow";
-import { internalsOf, PARTITION_PREFIX, type TableSummary } from "@khonsu/core/tables";
+import { internalsOf, offeredInternalsOf, PARTITION_PREFIX, type TableSummary } from "@khonsu/core/tables";
 import type { AppStore } from "../execution/call.ts";
 import { routeOfTable, tableOfRoute } from "../route.ts";
 
@@ -88,7 +88,7 @@ export async function listJobTables(
   isListed?: IsListed,
 ): Promise<TableSummary[]> {
   const list = (start: string) =>
-    internalsOf(tx).listTables!({ prefix: start, bytesMin: Number.POSITIVE_INFINITY, isListed });
+    internalsOf(tx).listTables({ prefix: start, bytesMin: Number.POSITIVE_INFINITY, isListed });
   const tables = [...(await list(prefix)), ...(await list(PARTITION_PREFIX + prefix))];
   return tables.filter(({ key }) => routeOfJobTable(key) !== undefined);
 }
@@ -108,7 +108,7 @@ export async function routesWithJobs(
 ): Promise<string[]> {
   const keys = await store.transact(
     async (tx) => {
-      const found = internalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
+      const found = offeredInternalsOf(tx).findKeys?.((key) => routeOfJobTable(key) !== undefined);
       return found ?? (await listJobTables(tx, "", isListed)).map(({ key }) => key);
     },
     { ...READING, timeout },

@@ -4,7 +4,7 @@
  */
 import { isKhonsuError, type TransactionContext } from "@khonsu/core";
 import type { SteppedQuery } from "@khonsu/core/internal";
-import { internalsOf } from "@khonsu/core/tables";
+import { clusterInternalsOf } from "@khonsu/core/tables";
 import { CallError } from "../errors.ts";
 import { type Caller, checkAccess, validArguments } from "../execution/admission.ts";
 import { runBody } from "../execution/body-run.ts";
@@ -146,7 +146,8 @@ export class QueryRun {
     this.#source.onRun?.(this.#name);
     const { route } = calls[0]!.definition;
     // A copied table is then read beside the route, as in a call.
-    if (isPartitionRoute(route)) internalsOf(tx).routeTo?.(routeFor(route, calls[0]!.args || undefined));
+    if (isPartitionRoute(route))
+      clusterInternalsOf(tx)?.routeTo(routeFor(route, calls[0]!.args || undefined));
     tx.onCommit((at) => {
       this.#at = at;
     });

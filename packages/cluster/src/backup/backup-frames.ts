@@ -68,13 +68,13 @@ const encoder = new TextEncoder();
 
 /** @internal The keys that need format 2 or 3, partitions first. Without any, the backup has format 1. */
 export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
-  const tables = await internalsOf(tx).listTables!({ bytesMin: WHOLE_BYTES_MAX });
+  const tables = await internalsOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
   return [...(await listPartitions(tx)), ...tables];
 }
 
 /** @internal All partitions, also those of Khonsu's own tables and those whose marker is missing. */
 export async function listPartitions(tx: TransactionContext): Promise<readonly TableSummary[]> {
-  const reserved = await internalsOf(tx).listTables!({ prefix: PARTITION_PREFIX });
+  const reserved = await internalsOf(tx).listTables({ prefix: PARTITION_PREFIX });
   return reserved.filter(({ key }) => isPartitionKey(key));
 }
 
@@ -96,7 +96,7 @@ export function isRestorable(key: string): boolean {
 /** @internal All keys as they are stored, in order. A partitioned table is never in memory as a whole. */
 export async function* keysToBackUp(tx: TransactionContext): AsyncGenerator<readonly [string, RecordBatch]> {
   for (const range of ALL_STORED)
-    for await (const [key, rows] of internalsOf(tx).scanStored!(range))
+    for await (const [key, rows] of internalsOf(tx).scanStored(range))
       if (isRestorable(key)) yield [key, rows];
 }
 

@@ -12,10 +12,10 @@ import {
   internalsOf,
   isPartitionKey,
   isSamePartitioning,
-  type TransferOptions,
   loadRows,
   type StagedRows,
   stageRows,
+  type TransferOptions,
   tableOfKey,
   type UploadingStore,
 } from "@khonsu/core/tables";
@@ -166,7 +166,7 @@ function fillPartitions(
 ): Promise<number[]> {
   const { definition, layout, schema } = table;
   return store.transact(async (tx) => {
-    const [stored] = await internalsOf(tx).listTables!({ key: layout.table });
+    const [stored] = await internalsOf(tx).listTables({ key: layout.table });
     const present = stored?.partitions?.map(({ key }) => key) ?? [];
     const absent = table.missing.filter((number) => !present.includes(layout.keys[number]!));
     const copy = layout.isCopied && present.length > 0 ? await tx.read(present[0]!) : undefined;

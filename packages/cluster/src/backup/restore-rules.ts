@@ -17,7 +17,7 @@ export async function keepMarks(
   const rules = definition?.rules;
   if (rules === undefined || isPartitionKey(key) || !rules.defaults.some(({ kind }) => kind === "sequence"))
     return;
-  const replaced = (await internalsOf(tx).batchTable!(key).metadata())?.definition?.rules;
+  const replaced = (await internalsOf(tx).batchTable(key).metadata())?.definition?.rules;
   if (replaced !== undefined) await carryMarks(tx, replaced, rules);
 }
 
@@ -32,12 +32,12 @@ export async function keepMarks(
 export async function verifyRestore(store: RestoredStore, restored: ReadonlySet<string>): Promise<void> {
   if (restored.size === 0) return;
   const tables = await store.transact((tx) =>
-    internalsOf(tx).listTables!({ bytesMin: Number.POSITIVE_INFINITY }),
+    internalsOf(tx).listTables({ bytesMin: Number.POSITIVE_INFINITY }),
   );
   for (const { key, definition } of tables) {
     if (!restored.has(key) || !definition?.rules?.defaults.some(({ kind }) => kind === "sequence")) continue;
     // Programs may write the table already, and their own values need no raise.
-    await store.transact((tx) => internalsOf(tx).withRules!((rules) => rules.raiseRestored(key)), {
+    await store.transact((tx) => internalsOf(tx).withRules((rules) => rules.raiseRestored(key)), {
       isolation: "repeatable-read",
     });
   }
@@ -48,7 +48,7 @@ export async function verifyRestore(store: RestoredStore, restored: ReadonlySet<
     const layout = layoutOf(key, definition);
     try {
       for (const each of layout?.keys.slice(0, layout.isCopied ? 1 : undefined) ?? [key])
-        await store.transact((tx) => internalsOf(tx).withRules!((rules) => rules.verifyRestored(each)));
+        await store.transact((tx) => internalsOf(tx).withRules((rules) => rules.verifyRestored(each)));
     } catch (error) {
       if (!BROKEN.has(codeOf(error))) throw error;
       violations.push(error as Error);

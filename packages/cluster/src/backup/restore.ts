@@ -9,12 +9,12 @@
 import type { TransactionContext } from "@khonsu/core";
 import { isJobTable, isKeyOfJobs } from "@khonsu/core/internal";
 import {
-  type TransferOptions,
   loadRows,
   restoreMarks,
   SEQUENCES,
   stageRows,
   type TableDefinition,
+  type TransferOptions,
   tableOfKey,
   type UploadingStore,
 } from "@khonsu/core/tables";

@@ -27,10 +27,10 @@ import {
   alterOf,
   altersRules,
   BatchTable,
+  type ClusterInternals,
   checkTableKey,
   isGuarded,
   type ListOptions,
-  type TransferOptions,
   layoutOf,
   listWithPartitions,
   loadRows,
@@ -48,6 +48,7 @@ import {
   type TableSummary,
   type TransactionInternals,
   type TransactionRules,
+  type TransferOptions,
   tableOfKey,
   versionAfterSteps,
   type Wait,
@@ -100,7 +101,7 @@ interface DefinitionChange {
 
 export class ClusterTransaction
   extends TransactionHandle
-  implements OpenTransaction, Omit<TransactionInternals, "findKeys">
+  implements OpenTransaction, TransactionInternals, ClusterInternals
 {
   readonly #state: ClusterState;
   readonly #scope: number;

@@ -10,6 +10,7 @@ import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { isKhonsuError, KhonsuError } from "@khonsu/core/errors";
 import {
   adoptingIndexes,
+  type BatchValue,
   type CellRow,
   CHUNK_ROWS,
   type ChangeRecord,
@@ -32,7 +33,6 @@ import {
   NEWEST,
   OFFSET_MAX,
   PendingRow,
-  type BatchValue,
   plainSize,
   preparingCopies,
   type Replaced,

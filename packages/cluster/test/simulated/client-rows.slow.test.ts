@@ -137,7 +137,7 @@ test("AV-24: rows with an ordered dictionary are written and read by range as ba
       session.transact((tx) => Promise.all(rows.map((row) => tx.table("t", Task).insert(row)))),
     );
     const found = session.transact(async (tx) => {
-      const table = internalsOf(tx).batchTable!("t");
+      const table = internalsOf(tx).batchTable("t");
       return (
         await table.page((await table.metadata())!, keyIndexOf("id"), {
           from: undefined,

@@ -152,7 +152,7 @@ test("PT-6: while a shard is down, the other partitions serve, and a range over 
 
 /** Looks up shops by their keys, as a statement of SQL does. */
 async function lookUpShops(tx: ClusterTransaction, shops: readonly number[]): Promise<unknown[]> {
-  const table = internalsOf(tx).batchTable!("shops");
+  const table = internalsOf(tx).batchTable("shops");
   const wanted = Shop.toBatch(shops.map((shop) => ({ shop, sold: 0 })));
   const found = await table.matching((await table.metadata())!, keyIndexOf("shop"), wanted);
   return Shop.rows(found).map(({ shop }) => shop);

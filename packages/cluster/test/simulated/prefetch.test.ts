@@ -191,7 +191,7 @@ test("a row whose key is NaN is fetched once", () =>
 test("a prefetched row also serves a read by an inferred key of the same column", () =>
   withClient(async ({ afterConflict, requests }) => {
     const found = await afterConflict(rowsOf(EVEN, 1, 2), async (tx) => {
-      const table = internalsOf(tx).batchTable!(EVEN);
+      const table = internalsOf(tx).batchTable(EVEN);
       const metadata = { ...(await table.metadata())!, keyColumn: inferredKey("id") };
       requests.length = 0;
       const index = { name: "", on: ["id"], unique: true };

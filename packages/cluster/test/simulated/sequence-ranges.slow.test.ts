@@ -43,7 +43,7 @@ test.each(SEEDS)("no value is generated twice, nor after it was written, seed %i
       const count = prng.chance(0.3) ? prng.integer(1, 700_000) : prng.integer(1, 50);
       const rows = Omitted.toBatch([{ shop }]);
       await tx.append("orders", rows);
-      const first = await internalsOf(tx).batchTable!("orders").nextValues("id", count);
+      const first = await internalsOf(tx).batchTable("orders").nextValues("id", count);
       generated.push({ first, end: first + count });
       return first;
     };

@@ -56,7 +56,7 @@ class Writer {
   draw(shop: number, count: number): Promise<number> {
     return this.run(async (tx) => {
       await tx.table("orders", Order).get([shop, 0]);
-      return internalsOf(tx).batchTable!("orders").nextValues("id", count);
+      return internalsOf(tx).batchTable("orders").nextValues("id", count);
     });
   }
 }
@@ -226,7 +226,7 @@ test("TB-32: a restore repeats no value that was generated before or after its b
     await restoreIn(cluster, false);
     const writer = new Writer(cluster);
     const prefix = PARTITION_PREFIX + RANGES;
-    expect(await writer.run((tx) => internalsOf(tx).listTables!({ prefix }))).toEqual([]);
+    expect(await writer.run((tx) => internalsOf(tx).listTables({ prefix }))).toEqual([]);
     expect(await writer.insert(SHOPS[2]!)).toBeGreaterThan(PARTITIONS * RANGE);
   });
 });
@@ -235,7 +235,7 @@ test("TB-20: a transaction that has listed all partitions does not conflict with
   inCluster({}, async (cluster) => {
     const session = outsideSession(cluster);
     const create: Body<unknown> = async (tx) => {
-      await internalsOf(tx).listTables!({ prefix: PARTITION_PREFIX });
+      await internalsOf(tx).listTables({ prefix: PARTITION_PREFIX });
       return tx.table("orders", Order).insert({ shop: 1, n: 0 });
     };
     expect(await cluster.runtime.settle(session.transact(create, { maxRetries: 0 }))).toEqual([1, 1]);

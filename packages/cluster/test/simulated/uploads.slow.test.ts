@@ -311,7 +311,7 @@ test("UP-8: an upload follows its key through a split, and so does the declared 
     );
     expect(await heldBytes(cluster)).toBe(0);
     await migration(cluster, { kind: "merge", shard: 1, into: 0 });
-    const list = await runtime.settle(session.transact((tx) => internalsOf(tx).listTables!()));
+    const list = await runtime.settle(session.transact((tx) => internalsOf(tx).listTables()));
     expect(list).toMatchObject([{ key: MOVED, rows: 3000, definition: { key: ["id"] } }]);
     expect(await read(cluster, MOVED)).toEqual(ROWS);
   }));
@@ -415,7 +415,7 @@ test("a large table that replaces another is indexed by its shard, and only a sm
         .node(1)
         .session()
         .transact(async (tx) => {
-          internalsOf(tx).replaceTable!("t", tableFromArrays({ id }).batches[0]!, definition);
+          internalsOf(tx).replaceTable("t", tableFromArrays({ id }).batches[0]!, definition);
           isBuffered = await tx.has("t");
         });
       const outcome = await cluster.runtime

@@ -91,7 +91,7 @@ const skusOf = (session: ClusterSession) =>
   );
 const listedKeyOf = (session: ClusterSession) =>
   session.transact(async (tx) => {
-    const [table] = await internalsOf(tx).listTables!({ key: "items", bytesMin: Number.POSITIVE_INFINITY });
+    const [table] = await internalsOf(tx).listTables({ key: "items", bytesMin: Number.POSITIVE_INFINITY });
     return table?.definition?.key;
   });
 

@@ -16,7 +16,7 @@ import {
 import { newBitmap, setBit } from "./bitmap.ts";
 import { type BufferArray, build, newArray } from "./build-data.ts";
 import { assertAddressable } from "./copy-buffers.ts";
-import { hasLargeOffsets, INLINE_BYTES, bufferLayoutOf, VIEW_BYTES } from "./layout.ts";
+import { bufferLayoutOf, hasLargeOffsets, INLINE_BYTES, VIEW_BYTES } from "./layout.ts";
 
 const NO_BITMAP = new Uint8Array(0);
 

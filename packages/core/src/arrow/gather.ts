@@ -26,7 +26,7 @@ import {
 
 import { indexTypeFor, withChildFields, withDictionaryTypes } from "./dictionaries/index-types.ts";
 import { UsedValues } from "./dictionaries/used-dictionaries.ts";
-import { childTypes, bufferLayoutOf, strideOf } from "./layout.ts";
+import { bufferLayoutOf, childTypes, strideOf } from "./layout.ts";
 import { countRows, pushRange, type RowRange, type SourceRows, wholeRanges } from "./ranges.ts";
 
 /** New columns. A field differs from the requested one only if its dictionary needs wider indices. */

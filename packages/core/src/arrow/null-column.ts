@@ -5,7 +5,7 @@ import { KhonsuError } from "../errors.ts";
 import { newBitmap } from "./bitmap.ts";
 import { newArray } from "./build-data.ts";
 import { OFFSET_MAX } from "./copy-buffers.ts";
-import { childTypes, hasLargeOffsets, bufferLayoutOf, strideOf, VIEW_BYTES } from "./layout.ts";
+import { bufferLayoutOf, childTypes, hasLargeOffsets, strideOf, VIEW_BYTES } from "./layout.ts";
 import { memoize } from "./memoize.ts";
 import { typeText } from "./type-text.ts";
 

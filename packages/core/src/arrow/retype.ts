@@ -12,7 +12,7 @@ import { isKhonsuError } from "../errors.ts";
 import { adoptSchema, isForeignBatch } from "./adopt-type.ts";
 import { batchOf } from "./batch-like.ts";
 import { invalid } from "./checks/check-batch.ts";
-import { childTypes, bufferLayoutOf } from "./layout.ts";
+import { bufferLayoutOf, childTypes } from "./layout.ts";
 import { typeText } from "./type-text.ts";
 
 /**

@@ -226,4 +226,3 @@ export function positionsByName(
 export function areInterchangeable(a: Schema, b: Schema): boolean {
   return a === b || (doRowsFit(a, b) && doRowsFit(b, a));
 }
-

@@ -12,7 +12,7 @@ import {
 import { isNullAt } from "../arrow/bitmap.ts";
 import { columnWith, dictionaryColumn, offsetsOf, structColumn, unionColumn } from "../arrow/build-column.ts";
 import { asBytes, build, newArray } from "../arrow/build-data.ts";
-import { childTypes, bufferLayoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf, childTypes } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { entryAt, memberAt } from "../arrow/read-column.ts";

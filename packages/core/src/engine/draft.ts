@@ -42,13 +42,13 @@ import { sqlDefaultColumn } from "./sql-defaults.ts";
 import { isTableBy, Table } from "./table.ts";
 import type { Derivation, OldRow } from "./undo/table-history.ts";
 import {
+  type BatchValue,
   batchesOfContents,
   batchOfContents,
   batchOfValue,
   contentsOf,
   definitionOf,
   NEWEST,
-  type BatchValue,
   tableBy,
   type Value,
 } from "./value.ts";

@@ -8,7 +8,7 @@ import { memoize } from "../arrow/memoize.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { differenceOfRows, isWorthSending, type TableDifference } from "./table-difference.ts";
-import { batchesOfContents, type BatchValue } from "./value.ts";
+import { type BatchValue, batchesOfContents } from "./value.ts";
 
 /** A transaction's view of a table, without its rows. */
 export interface TableVersion {

@@ -3,7 +3,7 @@ import { Table as ArrowTable, type RecordBatch } from "apache-arrow";
 import { checkRows } from "../arrow/checks/check-rows.ts";
 import { heldBytes } from "../row-codec/stored-rows.ts";
 import { type Step, stepOf } from "../table/change-history.ts";
-import { ChunkedValue, type BatchValue } from "../table/chunked-value.ts";
+import { type BatchValue, ChunkedValue } from "../table/chunked-value.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { Steps } from "../table/steps.ts";
 import { estimatedBytes } from "./rows/row-bytes.ts";

@@ -6,7 +6,7 @@
 import { Data, type DataType, type Schema, Struct } from "apache-arrow";
 import { ownSchema } from "../arrow/adopt-type.ts";
 import { checkType } from "../arrow/checks/check-type.ts";
-import { hasLargeOffsets, bufferLayoutOf } from "../arrow/layout.ts";
+import { bufferLayoutOf, hasLargeOffsets } from "../arrow/layout.ts";
 import { makeBatch } from "../arrow/make-batch.ts";
 import { nullColumn } from "../arrow/null-column.ts";
 import { sameSchema } from "../arrow/same-schema.ts";

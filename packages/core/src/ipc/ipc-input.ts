@@ -15,7 +15,7 @@
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Vector } from "apache-arrow";
 import { gatherAll } from "../arrow/concat.ts";
-import { childTypes, bufferLayoutOf, strideOf } from "../arrow/layout.ts";
+import { bufferLayoutOf, childTypes, strideOf } from "../arrow/layout.ts";
 import { ownBatch, retypeBatch } from "../arrow/retype.ts";
 
 /**

@@ -2,7 +2,7 @@
 import type { RecordBatch } from "apache-arrow";
 import type { ListOptions, TableSummary } from "../access/table-listing.ts";
 import { PARTITION_PREFIX } from "../partition-key.ts";
-import { fromChunks, type BatchValue } from "../table/chunked-value.ts";
+import { type BatchValue, fromChunks } from "../table/chunked-value.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 

@@ -50,7 +50,7 @@ export function loadRows(
   if (mode === "replace") {
     const batch = toRecordBatch(rows);
     if (definition !== undefined) checkRows(batch);
-    return internalsOf(tx).replaceTable!(key, batch, definition, options, isRestore);
+    return internalsOf(tx).replaceTable(key, batch, definition, options, isRestore);
   }
   if (mode === "write" || mode === "append" || mode === "upsert") return tx[mode](key, rows, options);
   throw new KhonsuError(

@@ -6,8 +6,8 @@
  */
 import type { RecordBatch } from "apache-arrow";
 import type { ListOptions, StoredKey, TableSummary } from "../access/table-listing.ts";
-import type { TableRules } from "../schema/rules.ts";
 import type { TransactionRules } from "../rules/transaction-rules.ts";
+import type { TableRules } from "../schema/rules.ts";
 import type { TableDefinition } from "../table/definition.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import type { ScanOptions, TransactionContext, WriteOptions } from "../transaction/transaction-context.ts";
@@ -24,12 +24,7 @@ export interface RemoteAccess {
 /** Resolves when an operation that would have waited is worth another attempt. Never rejects. @internal */
 export type Wait = () => Promise<void>;
 
-/**
- * No member is optional. A class names those that it lacks in its `implements` clause, so that it does not
- * compile if another one is renamed or missing.
- *
- * @internal
- */
+/** What the transactions of an embedded store and of a cluster both offer. @internal */
 export interface TransactionInternals {
   /** Whether an operation waits for a response of the store. */
   readonly isAwaitingStore: boolean;
@@ -73,15 +68,21 @@ export interface TransactionInternals {
   verifyReferences(skipsDeferred: boolean): MaybePromise<void>;
   /** The rules of a table, as far as they are known without a request. */
   knownRules(key: string): TableRules | undefined;
+}
 
+/** What only a store with all its keys in this process offers. @internal */
+export interface LocalInternals {
   /**
    * Selects among the keys of the newest commit. Unlike a listing, it touches no value and counts as no read.
-   * Only a store that has all keys in its process offers it.
    */
   findKeys(isWanted: (key: string) => boolean): string[];
+}
+
+/** What only the transaction of a cluster offers. @internal */
+export interface ClusterInternals {
   /**
    * Makes the transaction read the copies beside a partition (PT-7), and commit with that partition's shard
-   * as its home. Only a cluster offers it, and the two members that follow.
+   * as its home.
    *
    * @param onLeave is called in place of any later read or write in another shard. A cluster of an earlier
    *   release passes no argument.
@@ -94,19 +95,29 @@ export interface TransactionInternals {
   insteadOfWaiting(onWait: ((wait: Wait) => never) | undefined): void;
   /**
    * While it commits: the result that another transaction can follow, by the option `after` of `transact`
-   * (TX-70). Only a cluster offers it, and only a leader in this process knows it.
+   * (TX-70). Only a leader in this process knows it.
    */
   predictCommit(): { readonly hasHeld: boolean | undefined } | undefined;
 }
 
+/** For code that gets only the transactions of an embedded store or a cluster. @internal */
+export function internalsOf(tx: TransactionContext): TransactionInternals {
+  return tx as TransactionContext & TransactionInternals;
+}
+
 /**
- * The transaction of another project's store, or of a call in a batch, may lack any member. Code that gets
- * only transactions of an embedded store or a cluster asserts the member that it needs.
+ * For code that may also get the transaction of another project's store, or of a call in a batch. Those may
+ * lack any member, so the caller needs a way to do without it.
  *
  * @internal
  */
-export function internalsOf(tx: TransactionContext): Partial<TransactionInternals> {
+export function offeredInternalsOf(tx: TransactionContext): Partial<TransactionInternals & LocalInternals> {
   return tx as Partial<TransactionInternals>;
+}
+
+/** Undefined unless the transaction is one of a cluster. @internal */
+export function clusterInternalsOf(tx: TransactionContext): ClusterInternals | undefined {
+  return "routeTo" in tx ? (tx as TransactionContext & ClusterInternals) : undefined;
 }
 
 /**
@@ -116,7 +127,7 @@ export function internalsOf(tx: TransactionContext): Partial<TransactionInternal
  * @internal
  */
 export function verifyReferences(tx: TransactionContext, { skipsDeferred = false } = {}): MaybePromise<void> {
-  return internalsOf(tx).verifyReferences?.(skipsDeferred);
+  return offeredInternalsOf(tx).verifyReferences?.(skipsDeferred);
 }
 
 /** The least value of a sequence above those of all rows that the transaction sees. @internal */
@@ -125,5 +136,5 @@ export function aboveStored(
   table: string,
   sequenceId: string,
 ): MaybePromise<number | undefined> {
-  return internalsOf(tx).withRules!((rules) => rules.aboveStored(table, sequenceId));
+  return internalsOf(tx).withRules((rules) => rules.aboveStored(table, sequenceId));
 }

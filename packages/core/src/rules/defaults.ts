@@ -4,9 +4,9 @@ import type { Flow } from "../access/flow.ts";
 import { batchOfColumns } from "../arrow/batch-of-columns.ts";
 import type { Cell, Cells } from "../cells/cell.ts";
 import { cellTypeOf } from "../cells/cell-types.ts";
-import { drawFree } from "./sequences/free-values.ts";
 import type { RuleStore } from "./rule-store.ts";
 import type { Filler, RuledTable } from "./ruled-table.ts";
+import { drawFree } from "./sequences/free-values.ts";
 
 /**
  * @param rows the rows that get the column, or only their number

@@ -13,10 +13,10 @@ import { constraintViolated, PRIMARY_KEY } from "../table/definition.ts";
 import type { ConflictPolicy } from "../transaction/conflict-policy.ts";
 import type { MaybePromise } from "../transaction/promise.ts";
 import { cascade } from "./cascades.ts";
-import { drawFree, skipTaken, withinRange } from "./sequences/free-values.ts";
 import type { Obligations } from "./references.ts";
 import { atomically, type RuleStore } from "./rule-store.ts";
 import type { Filler, RuledTable, SequenceFiller } from "./ruled-table.ts";
+import { drawFree, skipTaken, withinRange } from "./sequences/free-values.ts";
 
 /** What the writes of one call have in common. */
 export interface RowWrite {

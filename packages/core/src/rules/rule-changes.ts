@@ -10,8 +10,8 @@ import { concatWidening } from "../arrow/concat.ts";
 import { declaredSchema } from "../arrow/dictionaries/index-types.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { columnsOfKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { withCount } from "../schema/partitioning.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
+import { withCount } from "../schema/partitioning.ts";
 import {
   type Check,
   type ColumnDefault,
@@ -33,11 +33,11 @@ import {
   type Wanted,
 } from "../table/table-change.ts";
 import { omittedBy, withDefaults } from "./defaults.ts";
-import { largestOf } from "./sequences/largest-values.ts";
 import { referencesTo, verifyRows } from "./references.ts";
 import { alterPartitioning, refuseOtherPartitioning, repartition } from "./repartition.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import { RuledTable } from "./ruled-table.ts";
+import { largestOf } from "./sequences/largest-values.ts";
 import { newSequenceId } from "./sequences/sequence-marks.ts";
 
 const NO_COLUMNS = new Schema([]);

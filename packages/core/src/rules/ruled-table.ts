@@ -25,8 +25,8 @@ import type { TableDefinition } from "../table/definition.ts";
 import { showKey } from "../table/key-column.ts";
 import { definitionRefusal, SQL_HIDDEN } from "../table/table-change.ts";
 import { compileCondition, type Test } from "./conditions.ts";
-import type { Sequence } from "./sequences/counter.ts";
 import { generatorOf } from "./generated-values.ts";
+import type { Sequence } from "./sequences/counter.ts";
 import { isRaisedFromStart } from "./sequences/sequence-marks.ts";
 
 /** The default of a column. */

@@ -136,7 +136,7 @@ test("TB-19: only a table with rules has format 2, and it returns to format 1 wi
   await using db = await Khonsu.open();
   const text = () =>
     db.transact(async (tx) => {
-      const [table] = await internalsOf(tx).listTables!({ key: "nodes" });
+      const [table] = await internalsOf(tx).listTables({ key: "nodes" });
       const stored = encodeDefinition(table!.definition!);
       expect(encodeDefinition(decodeDefinition(stored))).toBe(stored);
       return stored.replace(/"id":"[^"]*"/, '"id":"…"');

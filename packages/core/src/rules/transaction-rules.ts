@@ -24,8 +24,6 @@ import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { addBatch, conformGiven, putBatch, replaceBatch } from "./batch-writes.ts";
 import { type CascadeCount, CascadeCounts } from "./cascade-counts.ts";
 import { cellsOfRows, generatedColumn, withDefaults } from "./defaults.ts";
-import { drawFree, skipTaken } from "./sequences/free-values.ts";
-import { largestIn, largestStored } from "./sequences/largest-values.ts";
 import { type Obligation, Obligations } from "./references.ts";
 import {
   addRow,
@@ -40,6 +38,8 @@ import {
 import { alterRules, defineRules } from "./rule-changes.ts";
 import { atomically, policyFor, RuleStore, type SequenceUse, tableIn } from "./rule-store.ts";
 import { type Filler, RuledTable } from "./ruled-table.ts";
+import { drawFree, skipTaken } from "./sequences/free-values.ts";
+import { largestIn, largestStored } from "./sequences/largest-values.ts";
 import {
   dropTable,
   raiseRestored,

@@ -12,11 +12,11 @@ import type { TableDefinition } from "../table/definition.ts";
 import { layoutOf } from "../table/partition-layout.ts";
 import type { WriteOptions } from "../transaction/transaction-context.ts";
 import { optionsFor } from "./batch-writes.ts";
-import { largestIn, largestOf, largestStored } from "./sequences/largest-values.ts";
 import { CheckedBatches, referencesTo, verify, verifyRows } from "./references.ts";
 import { checkFit, indexesFor, linkParents, setRules } from "./rule-changes.ts";
 import { guardedRows, type RuleStore, tableIn } from "./rule-store.ts";
 import type { RuledTable } from "./ruled-table.ts";
+import { largestIn, largestOf, largestStored } from "./sequences/largest-values.ts";
 
 export function* dropTable(store: RuleStore, name: string, options: WriteOptions | undefined): Flow<void> {
   const table = yield* tableIn(store, name);

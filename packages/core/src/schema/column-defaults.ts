@@ -4,6 +4,7 @@ import { DataType, Field, type Int, Int32, Schema, Utf8 } from "apache-arrow";
 import { integerOfWords } from "../arrow/read-column.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
+import type { Row } from "../row-codec/row-codec.ts";
 import { isUint8Array } from "../value-kinds.ts";
 import {
   type Column,
@@ -13,7 +14,6 @@ import {
   type ValueOf,
   type WithDefault,
 } from "./column-types.ts";
-import type { Row } from "../row-codec/row-codec.ts";
 import { RowType } from "./row-type.ts";
 import type { RuleValue } from "./rules.ts";
 

@@ -5,10 +5,10 @@ import { sameSchema } from "../arrow/same-schema.ts";
 import { positionsByName } from "../arrow/schema.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
-import { type ColumnType, fromStored } from "./column-types.ts";
 import { haveSameValues } from "../row-codec/recode.ts";
 import { formatOf, type RowFormat } from "../row-codec/row-format.ts";
 import type { StoredRow } from "../row-codec/stored-rows.ts";
+import { type ColumnType, fromStored } from "./column-types.ts";
 
 export class RowBinding {
   /** The schema of the table. */

@@ -6,6 +6,11 @@ import { memoize } from "../arrow/memoize.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { unfitValue } from "../cells/cell-values.ts";
 import { KhonsuError } from "../errors.ts";
+import { joinKey, keyNameOf } from "../row-codec/composite-key.ts";
+import { type PlainKeyReader, plainKeyReader } from "../row-codec/plain-columns.ts";
+import { RowCodec } from "../row-codec/row-codec.ts";
+import type { RowFormat } from "../row-codec/row-format.ts";
+import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
 import { refuseUnknownOptions } from "../unknown-options.ts";
 import {
   type Columns,
@@ -15,7 +20,6 @@ import {
   toStored,
   type ValueOf,
 } from "./column-types.ts";
-import { joinKey, keyNameOf } from "../row-codec/composite-key.ts";
 import type { TableValues, TableValuesOf, Unchecked } from "./index-values.ts";
 import {
   checkPartitionColumns,
@@ -23,13 +27,9 @@ import {
   partitioningOfOptions,
   type WantedPartitioning,
 } from "./partitioning.ts";
-import { type PlainKeyReader, plainKeyReader } from "../row-codec/plain-columns.ts";
 import { RowBinding } from "./row-binding.ts";
-import { RowCodec } from "../row-codec/row-codec.ts";
-import type { RowFormat } from "../row-codec/row-format.ts";
 import { rulesOfOptions } from "./rule-options.ts";
 import { columnsOfCondition, type RuleOptions, type TableRules } from "./rules.ts";
-import { type StoredRow, storedRowsOf } from "../row-codec/stored-rows.ts";
 
 /** The row type of a `RowType`, or of a table with these columns. */
 export type RowOf<T extends Columns | Pick<RowCodec<object>, "schema" | "row">> = T extends Columns

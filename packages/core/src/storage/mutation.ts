@@ -13,7 +13,7 @@ import type { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { TableView } from "../engine/table-view.ts";
 import { type CommittedTable, TableCommit } from "../engine/undo/table-history.ts";
-import { batchesOfContents, definitionOf, type BatchValue, type Value } from "../engine/value.ts";
+import { type BatchValue, batchesOfContents, definitionOf, type Value } from "../engine/value.ts";
 import { completeChanges } from "../engine/wide-columns.ts";
 import { appendedChunks } from "../table/chunked-value.ts";
 import { encodeDefinition } from "../table/definition.ts";

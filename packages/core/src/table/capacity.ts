@@ -18,7 +18,7 @@ import {
 } from "apache-arrow";
 import { OFFSET_MAX } from "../arrow/copy-buffers.ts";
 import { indexCapacity } from "../arrow/dictionaries/index-types.ts";
-import { childTypes, hasLargeOffsets, bufferLayoutOf, strideOf } from "../arrow/layout.ts";
+import { bufferLayoutOf, childTypes, hasLargeOffsets, strideOf } from "../arrow/layout.ts";
 import { memoize } from "../arrow/memoize.ts";
 
 /** The amount used in each size-limited part of a schema. */

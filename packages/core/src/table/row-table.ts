@@ -47,4 +47,3 @@ export interface TableRow {
   /** A batch of one row; undefined if the row was deleted. */
   readonly row: RecordBatch | undefined;
 }
-

@@ -10,6 +10,7 @@ import { positionsByName, storedName } from "../arrow/schema.ts";
 import { typeText } from "../arrow/type-text.ts";
 import { KhonsuError } from "../errors.ts";
 import { keyNameOf } from "../row-codec/composite-key.ts";
+import { haveSameValues } from "../row-codec/recode.ts";
 import {
   checkPartitionColumns,
   checkPartitionOptions,
@@ -17,7 +18,6 @@ import {
   partitioningOfOptions,
   type WantedPartitioning,
 } from "../schema/partitioning.ts";
-import { haveSameValues } from "../row-codec/recode.ts";
 import { checkedIndex, type IndexOptions, type SomeRowType } from "../schema/row-type.ts";
 import { normalRules, rulesOfOptions } from "../schema/rule-options.ts";
 import { type DefaultOptions, type RuleOptions, rulesIfAny, type TableRules } from "../schema/rules.ts";

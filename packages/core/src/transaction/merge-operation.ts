@@ -13,7 +13,7 @@ import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
-import { appendChunk, ChunkedValue, type BatchValue } from "../table/chunked-value.ts";
+import { appendChunk, type BatchValue, ChunkedValue } from "../table/chunked-value.ts";
 import { isOwnStep } from "../table/conform.ts";
 import type { TableChange } from "../table/table-change.ts";
 import type { ConflictPolicy } from "./conflict-policy.ts";

@@ -6,8 +6,8 @@
 import type { RecordBatch, Table } from "apache-arrow";
 import type { CommitTimestamp } from "../isolation/timestamp.ts";
 import type { KeySelection } from "../key.ts";
-import type { TableValues, Unchecked } from "../schema/index-values.ts";
 import type { Row } from "../row-codec/row-codec.ts";
+import type { TableValues, Unchecked } from "../schema/index-values.ts";
 import type { RowType } from "../schema/row-type.ts";
 import type { AlterOptions, DefineOptions, TableOptions } from "../table/table-change.ts";
 import type { ConflictResolution } from "./conflict-policy.ts";

@@ -35,7 +35,9 @@ import { isKhonsuError, Khonsu, RowCodec } from "../../src/index.ts";
 import { decodeBatches, encodeBatches } from "../../src/values.ts";
 import { batchOfColumns, tuplesOf } from "./batches.ts";
 
-const flatCases = TYPE_CASES.filter(({ make }) => ["bits", "fixed", "bytes"].includes(bufferLayoutOf(make())));
+const flatCases = TYPE_CASES.filter(({ make }) =>
+  ["bits", "fixed", "bytes"].includes(bufferLayoutOf(make())),
+);
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 
 function code(act: () => unknown): string | undefined {

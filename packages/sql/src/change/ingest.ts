@@ -1,7 +1,7 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, internalsOf, LOOKUPS_MAX, orEmpty, stageRows } from "@khonsu/core/tables";
+import { emptyBatchOf, LOOKUPS_MAX, offeredInternalsOf, orEmpty, stageRows } from "@khonsu/core/tables";
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/internal/values";
 import { columnsAt, fitted } from "../batches/fitted.ts";
@@ -77,14 +77,14 @@ export async function ingest(
       if (isRetyped && table !== undefined) {
         const schema = withNullsTyped(table.schemaOfRows, rows.schema);
         const old = toRecordBatch((await tx.read(key))!);
-        const added = await withDefaults(internalsOf(tx).batchTable?.(key), schema, rows.batch!);
+        const added = await withDefaults(offeredInternalsOf(tx).batchTable?.(key), schema, rows.batch!);
         const all = concatWidening([fitted(old, schema), fitted(added, schema)]);
         return new TableWriter(snapshot, key, table).rewrite(all);
       }
       // Only the commit finds a duplicate of `append`. Looking up more rows would read the whole table.
       if (isShared && isAdded && table?.metadata?.definition && rows.numRows <= LOOKUPS_MAX)
         return new TableWriter(snapshot, key, table).insert(
-          await withDefaults(internalsOf(tx).batchTable?.(key), before, rows.batch!),
+          await withDefaults(offeredInternalsOf(tx).batchTable?.(key), before, rows.batch!),
         );
       const mode = table === undefined ? "write" : target.ifPresent === "append" ? "append" : "replace";
       await snapshot.write(mode === "write" ? [{ key }] : [], () => rows.writeIn(tx, { mode }));

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { concatBatches, isKhonsuError } from "@khonsu/core";
 import { type RecordBatch, Schema, Table } from "@khonsu/core/apache-arrow";
-import { HEAP_BYTES, internalsOf, type Overwritten } from "@khonsu/core/tables";
+import { HEAP_BYTES, type Overwritten, offeredInternalsOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchFromColumns, columnsAt, fittedFrom } from "../batches/fitted.ts";
 import { takeRows } from "../batches/merge-rows.ts";
@@ -100,7 +100,7 @@ async function attempt(context: ChangeContext, plan: Plan, inputs: ChangeInputs)
   const { given, parameters, keyed } = inputs;
   const shape = planned(await currentShape(snapshot, table));
   const generated = new GeneratedValues(
-    table.ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(table.ref.key),
+    table.ref.key === undefined ? undefined : offeredInternalsOf(snapshot.tx).batchTable?.(table.ref.key),
     shape,
   );
   const run: RunOn = (value, form = target) => runDrawing(context, plan, form, value, inputs, generated);
@@ -283,7 +283,7 @@ async function writeChanged(
 ): Promise<void> {
   // The keys of a prefix are in one store, so any of them has its heap.
   const someKey = table.ref.key ?? value.keys![0]!.key;
-  const someTable = internalsOf(snapshot.tx).batchTable?.(someKey);
+  const someTable = offeredInternalsOf(snapshot.tx).batchTable?.(someKey);
   someTable?.heap?.checkHeap(rows.numRows * HEAP_BYTES.orderedPosition);
   const reported = rows.getChildAt(0)!.toArray() as BigInt64Array;
   const changedAt = new Float64Array(reported.length);

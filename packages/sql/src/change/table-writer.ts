@@ -10,15 +10,15 @@ import {
   finish,
   HEAP_BYTES,
   type IndexDefinition,
+  indexingKeys,
   inferredKey,
-  internalsOf,
   keyIndexOf,
   keyNameOf,
   type Overwritten,
+  offeredInternalsOf,
   ownKeyOf,
   plainKeyName,
   type Steps,
-  indexingKeys,
 } from "@khonsu/core/tables";
 import {
   concatWidening,
@@ -56,7 +56,7 @@ export class TableWriter {
     this.shape = shape;
     this.#snapshot = snapshot;
     this.#key = key;
-    this.#table = internalsOf(snapshot.tx).batchTable?.(key);
+    this.#table = offeredInternalsOf(snapshot.tx).batchTable?.(key);
   }
 
   /** The keys of rows, for a table that has a key. */

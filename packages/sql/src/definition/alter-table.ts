@@ -102,7 +102,7 @@ export async function renameTable(
   const rows = metadata?.definition === undefined ? toRecordBatch((await tx.read(key))!) : undefined;
   const steps =
     rows === undefined
-      ? [() => internalsOf(tx).batchTable!(key).rename(to)]
+      ? [() => internalsOf(tx).batchTable(key).rename(to)]
       : [() => tx.delete(key), () => tx.write(to, rows)];
   await write([{ key }, { key: to }], () => atomically(tx, steps));
   written.add(key).add(to);

@@ -1,6 +1,6 @@
 /** Runs TRUNCATE with RESTRICT or CASCADE. As in PostgreSQL, the action of a reference has no part in it. */
 import type { TableRules } from "@khonsu/core";
-import { internalsOf, NO_RULES } from "@khonsu/core/tables";
+import { NO_RULES, offeredInternalsOf } from "@khonsu/core/tables";
 import type { ChangeContext } from "../change/run-change.ts";
 import type { Path } from "../parse/definition.ts";
 import { refOf } from "../tables/names.ts";
@@ -33,7 +33,7 @@ export async function truncate(
       if (references.some(({ table }) => table === key)) keys.add(referrer);
     }
   const [first, ...others] = keys;
-  const table = internalsOf(tx).batchTable?.(first!);
+  const table = offeredInternalsOf(tx).batchTable?.(first!);
   if (table === undefined) throw unsupported("TRUNCATE with options in this store", "Leave them out.");
   await write(
     [...keys].map((key) => ({ key })),

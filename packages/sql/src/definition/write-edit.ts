@@ -29,7 +29,7 @@ export async function writeEdit(edit: TableEdit): Promise<void> {
     steps.push(() =>
       definition === undefined
         ? tx.write(key, rows)
-        : internalsOf(tx).batchTable!(key).rewrite(rows, keyColumns!),
+        : internalsOf(tx).batchTable(key).rewrite(rows, keyColumns!),
     );
   const additions = keyColumns && additionsOf(edit, keyColumns, rows !== undefined);
   if (additions !== undefined) steps.push(() => tx.defineTable(key, additions));

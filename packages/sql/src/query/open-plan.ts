@@ -3,8 +3,8 @@ import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import {
   type BatchTable,
   type Flow,
-  internalsOf,
   isDeclaredAs,
+  offeredInternalsOf,
   type PartitionFilter,
   type TableMetadata,
   wait,
@@ -49,7 +49,7 @@ export function* openPlan(
     )
       return { plan, tables: undefined };
     const planned = table.metadata;
-    const batches = planned && internalsOf(snapshot.tx).batchTable?.(key!);
+    const batches = planned && offeredInternalsOf(snapshot.tx).batchTable?.(key!);
     if (planned === undefined || batches === undefined) {
       const isStale =
         planned !== undefined || (checksAll && (yield* wait(currentShape(snapshot, table))) === undefined);
@@ -81,7 +81,7 @@ export function partitionsOf(plan: Plan, { ref }: PlannedTable, given: Given): P
  */
 function expectPartitions({ tx }: Snapshot, plan: Plan, given: Given): void {
   for (const [{ key }, finder] of plan.route.expected) {
-    const table = internalsOf(tx).batchTable?.(key!);
+    const table = offeredInternalsOf(tx).batchTable?.(key!);
     const layout = table?.isLocal === false ? table.layout : undefined;
     try {
       const runs = layout && given.runs(plan);
@@ -96,7 +96,7 @@ function expectPartitions({ tx }: Snapshot, plan: Plan, given: Given): void {
 
 /** SQ-25. A query that is a transaction of its own has nothing that a lock could protect. */
 export function checkLocking({ tx, isImplicit }: Snapshot, { kind, locksRows }: Plan): void {
-  if (!locksRows || (isImplicit && kind === "query") || internalsOf(tx).isSerializable) return;
+  if (!locksRows || (isImplicit && kind === "query") || offeredInternalsOf(tx).isSerializable) return;
   throw unsupported(
     "FOR UPDATE or FOR SHARE below serializable isolation",
     "Use serializable isolation, which is the default.",

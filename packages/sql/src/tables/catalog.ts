@@ -3,9 +3,9 @@ import type { TableRules, TransactionContext } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
 import {
   type IndexDefinition,
-  internalsOf,
   keyIndexOf,
   NO_RULES,
+  offeredInternalsOf,
   ownKeyOf,
   SEQUENCES,
 } from "@khonsu/core/tables";
@@ -49,7 +49,7 @@ export async function primaryKeyOf(
 ): Promise<readonly string[]> {
   if (hasHiddenKey(schema)) return [];
   if (indexes.length > 0) return indexes[0]!.on;
-  const table = internalsOf(tx).batchTable?.(key);
+  const table = offeredInternalsOf(tx).batchTable?.(key);
   const keyColumn = ownKeyOf(await table?.metadata());
   if (keyColumn !== undefined) return keyIndexOf(keyColumn).on;
   const inferred = table?.defaultKey ?? "id";

@@ -3,7 +3,7 @@
  * transaction with one may never commit in a busy cluster. It runs outside the transaction if it can.
  */
 import type { TransactionContext } from "@khonsu/core";
-import { internalsOf, type TableSummary } from "@khonsu/core/tables";
+import { offeredInternalsOf, type TableSummary } from "@khonsu/core/tables";
 import type { SqlStore } from "../store.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -19,7 +19,7 @@ export async function tableKeys({ tx, written, store, reads }: Snapshot): Promis
 
 /** All tables in the order of their keys. Only a store of another project has to fetch their rows. */
 export async function summariesOf(tx: TransactionContext): Promise<readonly Summary[]> {
-  const internals = internalsOf(tx);
+  const internals = offeredInternalsOf(tx);
   if (internals.listTables !== undefined) return internals.listTables();
   const found: Summary[] = [];
   for await (const [key, { schema, numRows }] of tx.scan())

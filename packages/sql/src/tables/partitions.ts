@@ -1,5 +1,10 @@
 /** The partitions of a table that a statement reads. Each is a table under its own key. */
-import { internalsOf, type PartitionFilter, type PartitionLayout } from "@khonsu/core/tables";
+import {
+  internalsOf,
+  offeredInternalsOf,
+  type PartitionFilter,
+  type PartitionLayout,
+} from "@khonsu/core/tables";
 import type { Snapshot } from "./snapshot.ts";
 
 export interface SelectedPartitions {
@@ -14,7 +19,7 @@ export function selectPartitions(
   key: string,
   within: PartitionFilter | undefined,
 ): SelectedPartitions | undefined {
-  const table = internalsOf(tx).batchTable?.(key);
+  const table = offeredInternalsOf(tx).batchTable?.(key);
   const layout = table?.layout;
   if (layout === undefined) return undefined;
   reads?.push({ key });
@@ -27,6 +32,6 @@ export function selectPartitions(
  * the same keys (PT-4). It takes no request, since the reads have brought the definitions.
  */
 export async function haveLayout({ tx }: Snapshot, { layout, keys }: SelectedPartitions): Promise<boolean> {
-  const all = await Promise.all(keys.map((key) => internalsOf(tx).batchTable!(key).metadata()));
+  const all = await Promise.all(keys.map((key) => internalsOf(tx).batchTable(key).metadata()));
   return all.every((metadata) => layout.fits(metadata?.definition));
 }

@@ -3,7 +3,12 @@
  * memory is needed. The newest copy of a key is updated with the changed rows (SQ-7).
  */
 
-import { type BatchTable, internalsOf, type TableDifference, type TableVersion } from "@khonsu/core/tables";
+import {
+  type BatchTable,
+  offeredInternalsOf,
+  type TableDifference,
+  type TableVersion,
+} from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchBytes } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -73,7 +78,7 @@ export class TableCache {
     isQuery = false,
   ): Promise<Lease | undefined> {
     reads?.push({ key });
-    const table = internalsOf(tx).batchTable?.(key);
+    const table = offeredInternalsOf(tx).batchTable?.(key);
     const found = table && (await this.#find(table, key, columns));
     if (found === undefined) return undefined;
     const { entry, seen } = found;

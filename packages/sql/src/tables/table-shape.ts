@@ -5,9 +5,9 @@ import { andThen } from "@khonsu/core/internal";
 import {
   type BatchTable,
   type IndexDefinition,
-  internalsOf,
   isInferredKey,
   keyIndexOf,
+  offeredInternalsOf,
   type TableMetadata,
 } from "@khonsu/core/tables";
 import { ownSchema } from "@khonsu/core/values";
@@ -40,7 +40,7 @@ export function noteShapesRead(tx: TransactionContext): void {
 
 /** Undefined if the table is absent. It does not count as a read of the rows of a single key. */
 export async function readShape(snapshot: Snapshot, ref: TableRef): Promise<TableShape | undefined> {
-  const table = ref.key === undefined ? undefined : internalsOf(snapshot.tx).batchTable?.(ref.key);
+  const table = ref.key === undefined ? undefined : offeredInternalsOf(snapshot.tx).batchTable?.(ref.key);
   const metadata = table && (await readMetadata(snapshot, ref, table));
   if (table === undefined) snapshot.reads?.push(ref);
   if (metadata !== undefined) return cachedShapeOf(metadata);

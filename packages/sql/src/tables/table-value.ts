@@ -2,7 +2,7 @@
 
 import type { MaybePromise } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { internalsOf, type PartitionFilter, versionOfValue } from "@khonsu/core/tables";
+import { offeredInternalsOf, type PartitionFilter, versionOfValue } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { columnsOf, sameColumns } from "./columns.ts";
 import { combineKeys, type KeyRows } from "./combine-keys.ts";
@@ -73,7 +73,7 @@ async function versioned<T>(
   key: string,
   read: () => MaybePromise<T>,
 ): Promise<readonly [value: T, version: number | undefined]> {
-  const table = internalsOf(tx).batchTable?.(key);
+  const table = offeredInternalsOf(tx).batchTable?.(key);
   if (written.has(key) || table?.isWritten || table?.layout) return [await read(), undefined];
   const version = await versionOfValue(tx, key);
   const value = await read();
@@ -121,7 +121,7 @@ async function readKeys(snapshot: Snapshot, prefix: string): Promise<KeyVersion[
   if (isInCluster && tx.snapshot === undefined) await mapInSlices([...values.keys()], read);
   // An embedded store is read in one turn of the event loop, and so are the keys that the transaction writes.
   const isPending = (key: string) =>
-    values.get(key)?.version === undefined || internalsOf(tx).batchTable?.(key).isWritten;
+    values.get(key)?.version === undefined || offeredInternalsOf(tx).batchTable?.(key).isWritten;
   await Promise.all([...values.keys()].filter(isPending).map(read));
   return [...values.values()].filter((each) => each !== undefined);
 }

@@ -3,7 +3,7 @@
  * as those of `tx.table` do not wait for statements, so a change checks for them at the moment of its write.
  */
 import { isKhonsuError, KhonsuError, type MaybePromise, type TransactionContext } from "@khonsu/core";
-import { internalsOf, type Overwritten } from "@khonsu/core/tables";
+import { type Overwritten, offeredInternalsOf } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
 import type { TableRef } from "../tables/names.ts";
 import type { WorkSnapshot } from "../tables/snapshot.ts";
@@ -36,7 +36,7 @@ export interface ChangeSnapshot extends WorkSnapshot {
  * @param steps must not be `async`: an embedded store has to see a failure before the program's next call
  */
 export async function atomically(tx: TransactionContext, steps: readonly (() => unknown)[]): Promise<void> {
-  const internals = internalsOf(tx);
+  const internals = offeredInternalsOf(tx);
   if (internals.atomically !== undefined) return internals.atomically(steps);
   const name = "khonsu:statement";
   tx.savepoint(name);
@@ -78,7 +78,7 @@ async function watched<R>(
 ): Promise<R> {
   for (let runs = 0; runs < RUNS_MAX; runs++) {
     if (rolledBack?.reason !== undefined) throw aborted(rolledBack);
-    const watch = store === undefined ? internalsOf(tx).watchWrites?.() : undefined;
+    const watch = store === undefined ? offeredInternalsOf(tx).watchWrites?.() : undefined;
     const reads: TableRef[] | undefined = watch && [];
     const isRead = (key: string) =>
       reads!.some((ref) => (ref.prefix === undefined ? key === ref.key : key.startsWith(ref.prefix)));

@@ -4,7 +4,7 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { untilAborted } from "@khonsu/core/internal";
-import { internalsOf } from "@khonsu/core/tables";
+import { offeredInternalsOf } from "@khonsu/core/tables";
 import { aborted } from "../engine/engine.ts";
 import { noteShapesRead } from "../tables/table-shape.ts";
 import type { RolledBack } from "./guarded-writes.ts";
@@ -90,7 +90,7 @@ function watchRollback(tx: TransactionContext, ended: Promise<void>, waiting?: A
   void ended.then(() => {
     hasEnded = true;
     waiting = undefined;
-    internalsOf(tx).removeRollbackHook?.(hook);
+    offeredInternalsOf(tx).removeRollbackHook?.(hook);
   });
   const hook = () => {
     if (hasEnded) return;

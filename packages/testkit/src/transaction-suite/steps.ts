@@ -49,7 +49,7 @@ export async function deleteAll(store: SuiteStore): Promise<void> {
   await store.transact(async (tx) => {
     const keys = await keysOf(tx, {});
     // No parent can be dropped while a table refers to it.
-    for (const { key, definition } of await internalsOf(tx).listTables!()) {
+    for (const { key, definition } of await internalsOf(tx).listTables()) {
       const dropRules = definition?.rules?.references.map(({ name }) => name) ?? [];
       if (dropRules.length > 0) await tx.alterTable(key, { dropRules });
     }

@@ -12,7 +12,7 @@ import {
   type Union,
   Vector,
 } from "@khonsu/core/apache-arrow";
-import { childTypes, hasLargeOffsets, indexCapacity, bufferLayoutOf } from "@khonsu/core/values";
+import { bufferLayoutOf, childTypes, hasLargeOffsets, indexCapacity } from "@khonsu/core/values";
 import type { Random } from "./random.ts";
 
 /**

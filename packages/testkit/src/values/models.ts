@@ -12,7 +12,7 @@ import {
   Type,
   Vector,
 } from "@khonsu/core/apache-arrow";
-import { childTypes, bufferLayoutOf } from "@khonsu/core/values";
+import { bufferLayoutOf, childTypes } from "@khonsu/core/values";
 import { type Model, widthOf } from "./build-data.ts";
 import type { Random } from "./random.ts";
 

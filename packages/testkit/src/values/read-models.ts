@@ -4,7 +4,7 @@
  */
 
 import type { Data, FixedSizeList, RecordBatch, Union } from "@khonsu/core/apache-arrow";
-import { childTypes, bufferLayoutOf, xxHash32 } from "@khonsu/core/values";
+import { bufferLayoutOf, childTypes, xxHash32 } from "@khonsu/core/values";
 import { type Model, widthOf } from "./build-data.ts";
 
 /** Longer byte strings are described by their length and hash. */

@@ -1,7 +1,6 @@
 /** Writes and reads the whole value of a key. A table keeps its key, definition and row ids (TH-13). */
-import { declaredTable, type BatchValue, RowStore, Table, type Value } from "@khonsu/core/internal";
-import { decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
-import { batchesOfContents } from "@khonsu/core/tables";
+import { type BatchValue, declaredTable, RowStore, Table, type Value } from "@khonsu/core/internal";
+import { batchesOfContents, decodeDefinition, encodeDefinition } from "@khonsu/core/tables";
 import { fromChunks } from "@khonsu/core/values";
 import { readBatch, readBatches, writeBatch, writeBatches } from "./batches.ts";
 import type { Reader, Writer } from "./bytes.ts";

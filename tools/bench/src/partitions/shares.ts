@@ -44,7 +44,7 @@ export async function sharesOf(nodes: readonly NodeProcess[], runs: readonly Mea
 /** Each copy of a copied table counts. A shard has one replica here. */
 export async function rowsByNode(nodes: readonly NodeProcess[]): Promise<number[]> {
   await using client = await connectCluster({ addresses: nodes.map(({ address }) => address) });
-  const tables = await client.transact((tx) => internalsOf(tx).listTables!(), { consistency: "snapshot" });
+  const tables = await client.transact((tx) => internalsOf(tx).listTables(), { consistency: "snapshot" });
   const { shards } = (await nodes[0]!.status())!;
   const rows = nodes.map(() => 0);
   for (const part of tables.flatMap<Pick<TableSummary, "key" | "rows">>(

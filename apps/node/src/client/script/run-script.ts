@@ -4,7 +4,7 @@ import { styleText } from "node:util";
 import type { CommitTimestamp, IsolationLevel, TransactionContext } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { codeOf } from "@khonsu/core/errors";
-import { internalsOf } from "@khonsu/core/tables";
+import { offeredInternalsOf } from "@khonsu/core/tables";
 import type { LocationOf, TargetTable } from "@khonsu/files/internal";
 import { toJson, withCheckedText, withDefaultsOf } from "@khonsu/files/internal/values";
 import { printable, tableText } from "@khonsu/files/table";
@@ -256,6 +256,7 @@ function show({ line, verb }: ScriptStep, { key, rows }: Found, format: "json" |
 async function columnsNow(tx: TransactionContext, key: string): Promise<Schema | undefined> {
   const there = await tx.read(key);
   return (
-    there && withDefaultsOf(there.schema, (await internalsOf(tx).batchTable?.(key).metadata())?.definition)
+    there &&
+    withDefaultsOf(there.schema, (await offeredInternalsOf(tx).batchTable?.(key).metadata())?.definition)
   );
 }

@@ -20,7 +20,7 @@ export class CascadeGuard {
    * @throws CommandError `KHONSU_CASCADE_REFUSED`, which has to end the transaction
    */
   async run<T>(tx: TransactionContext, write: () => Promise<T>, reason?: string): Promise<T> {
-    const cascaded = await internalsOf(tx).withRules!((rules) => rules.countCascades());
+    const cascaded = await internalsOf(tx).withRules((rules) => rules.countCascades());
     const result = await write();
     // This waits for the writes. It also reports a broken reference first, for which the flag is no help.
     await verifyReferences(tx);

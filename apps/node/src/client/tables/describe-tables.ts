@@ -141,5 +141,5 @@ async function rulesByColumn(
 }
 
 function list(store: StoreClient, options: ListOptions, flags: ConsistencyFlags): Promise<TableSummary[]> {
-  return store.transact((tx) => internalsOf(tx).listTables!(options), readingOptions(flags));
+  return store.transact((tx) => internalsOf(tx).listTables(options), readingOptions(flags));
 }

@@ -24,7 +24,7 @@ export async function runTableImport(
     const store = await open();
     try {
       const found = ifAbsent
-        ? await store.transact((tx) => internalsOf(tx).listTables!({ key }), { readOnly: true })
+        ? await store.transact((tx) => internalsOf(tx).listTables({ key }), { readOnly: true })
         : [];
       if (found.length > 0) throw tableExists(key);
       return store;

@@ -11,9 +11,9 @@ import {
   defineOf,
   emptyBatchOf,
   internalsOf,
-  type TransferOptions,
   stageRows,
   type TableDefinition,
+  type TransferOptions,
   withCount,
 } from "@khonsu/core/tables";
 import { FileError } from "@khonsu/files";
@@ -292,7 +292,7 @@ async function commit(store: StoreClient, checkedRows: CheckedRows): Promise<Loa
       await tx.defineTable(key, tableOptions(how, await newColumns(tx, key, rows.schema))!);
     // The table may have got a rule since it was looked up.
     if (options.mode === "replace" && !how.ifAbsent) {
-      const replaced = await internalsOf(tx).batchTable!(key).metadata();
+      const replaced = await internalsOf(tx).batchTable(key).metadata();
       if (hasRules(replaced)) throw wouldDropRules(key, "a new definition");
       keepUniqueIndexes(key, replaced?.definition, definition!);
     }
@@ -334,6 +334,6 @@ function withPartitioning(
 
 /** Declaring the others again would make them optional or required, as they are in the file. */
 async function newColumns(tx: TransactionContext, key: string, schema: Schema): Promise<Schema> {
-  const stored = (await internalsOf(tx).batchTable!(key).metadata())?.schema.names;
+  const stored = (await internalsOf(tx).batchTable(key).metadata())?.schema.names;
   return stored === undefined ? schema : schema.select(schema.names.filter((name) => !stored.includes(name)));
 }

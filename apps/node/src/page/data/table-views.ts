@@ -36,7 +36,7 @@ const CELL_LENGTH_MAX = 1000;
 const UNKEYED_BYTES_MAX = 16 * 2 ** 20;
 
 export async function declaredTables(tx: TransactionContext, prefix: string): Promise<TablesView> {
-  const all = await internalsOf(tx).listTables!({ prefix, bytesMin: Number.POSITIVE_INFINITY });
+  const all = await internalsOf(tx).listTables({ prefix, bytesMin: Number.POSITIVE_INFINITY });
   const tables = all.slice(0, TABLES_MAX).map(({ bytes, key, rows }) => ({ name: key, rows, bytes }));
   return { tables, omitted: all.length - tables.length };
 }
@@ -48,7 +48,7 @@ export async function declaredTables(tx: TransactionContext, prefix: string): Pr
 export async function pageOfRows(tx: TransactionContext, query: URLSearchParams): Promise<RowsView> {
   const name = query.get("table") ?? "";
   checkKey(name);
-  const table = internalsOf(tx).batchTable!(name);
+  const table = internalsOf(tx).batchTable(name);
   const metadata = await table.metadata();
   if (metadata === undefined) throw keyAbsent(name);
   const { definition, keyColumn, schema } = metadata;
@@ -99,7 +99,7 @@ function boundOf({ fields }: Schema, on: readonly string[], texts: readonly stri
 async function byPosition(tx: TransactionContext, key: string, query: URLSearchParams): Promise<Page> {
   const start = Number(query.get("after") ?? 0);
   if (!Number.isSafeInteger(start) || start < 0) throw invalid("after is not the number of a row");
-  if ((await internalsOf(tx).listTables!({ key, bytesMin: UNKEYED_BYTES_MAX })).length > 0)
+  if ((await internalsOf(tx).listTables({ key, bytesMin: UNKEYED_BYTES_MAX })).length > 0)
     throw invalid("the table has no primary key, and is too large to be read whole. Use khonsu sql");
   const all = (await tx.read(key))!;
   const end = Math.min(all.numRows, start + PAGE_ROWS);

@@ -43,7 +43,7 @@ test("tables are converted and spread over new nodes while calls continue, and a
 /** The leaders of the shards that have rows of the table. */
 async function nodesWithSales(address: string): Promise<(number | null | undefined)[]> {
   await using client = await connectCluster({ addresses: [address] });
-  const [table] = await client.transact((tx) => internalsOf(tx).listTables!({ key: "sales" }), {
+  const [table] = await client.transact((tx) => internalsOf(tx).listTables({ key: "sales" }), {
     consistency: "snapshot",
   });
   const { shards } = (await (await fetch(`http://${address}/status.json`)).json()) as NodeStatus;

@@ -94,7 +94,7 @@ async function planWithTarget(name: string, sources: readonly RowSource[], optio
 }
 
 async function storedHeads(store: RestoredStore, name: string): Promise<StoredHead[]> {
-  const [table] = await store.transact((tx) => internalsOf(tx).listTables!({ key: name }));
+  const [table] = await store.transact((tx) => internalsOf(tx).listTables({ key: name }));
   if (table === undefined) return [];
   const { definition, partitions = [] } = table;
   return [table, ...partitions].map(({ key, schema }) => ({

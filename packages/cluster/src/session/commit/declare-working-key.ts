@@ -11,11 +11,11 @@ import { columnsOfKey, internalsOf, ownKeyOf } from "@khonsu/core/tables";
  */
 export async function declareWorkingKey(tx: TransactionContext, name: string): Promise<void> {
   const internals = internalsOf(tx);
-  const metadata = await internals.batchTable!(name).metadata();
+  const metadata = await internals.batchTable(name).metadata();
   const keyColumn = ownKeyOf(metadata);
   if (keyColumn === undefined || metadata!.definition !== undefined) return;
   // The shard has checked the rows for the list, which spares this client a copy of them.
-  const [listed] = await internals.listTables!({ key: name });
+  const [listed] = await internals.listTables({ key: name });
   if (listed!.definition !== undefined) await tx.defineTable(name, { key: columnsOfKey(keyColumn) });
-  else await internals.replaceTable!(name, (await tx.read(name))!, undefined);
+  else await internals.replaceTable(name, (await tx.read(name))!, undefined);
 }

@@ -12,13 +12,13 @@ import {
   isGuarded,
   isSamePartitioning,
   LargestValues,
-  type TransferOptions,
   layoutOf,
   needsRules,
   omittedBy,
   RuledTable,
   type TableDefinition,
   type TransactionRules,
+  type TransferOptions,
 } from "@khonsu/core/tables";
 import { mergePolicy, upsertPolicy } from "@khonsu/core/transactions";
 import type { RowSender } from "../uploads/row-sender.ts";
@@ -54,7 +54,7 @@ export class CheckedUpload {
     transact: Transact,
   ): Promise<CheckedUpload | "in memory" | undefined> {
     if (mode === "replace") return undefined;
-    const metadata = await transact((tx) => internalsOf(tx).batchTable!(key).metadata());
+    const metadata = await transact((tx) => internalsOf(tx).batchTable(key).metadata());
     if (!needsRules(metadata, first)) return undefined;
     const table = RuledTable.of(key, metadata!.schema, metadata!.definition!);
     const { referrers } = table.rules;
@@ -71,7 +71,7 @@ export class CheckedUpload {
   async accept(batch: RecordBatch): Promise<RecordBatch> {
     const { table } = this.batches;
     const complete = (tx: TransactionContext) =>
-      internalsOf(tx).withRules!(async (rules) => {
+      internalsOf(tx).withRules(async (rules) => {
         requireSameRules(table.name, table, (await rules.store.metadata(table.name))?.definition);
         return await rules.complete(table, batch);
       });

@@ -4,7 +4,7 @@ import { type BatchInput, KhonsuError, type TransactionContext } from "@khonsu/c
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { checkKey } from "@khonsu/core/internal";
 import { refuseUnknownOptions } from "@khonsu/core/platform";
-import { emptyBatchOf, type TransferOptions, layoutOf, type StagedRows } from "@khonsu/core/tables";
+import { emptyBatchOf, layoutOf, type StagedRows, type TransferOptions } from "@khonsu/core/tables";
 import { assertRowsFit, concatWidening, toRecordBatch } from "@khonsu/core/values";
 import { CheckedUpload, type SentUpload, type Transact } from "../rules/ruled-upload.ts";
 import { RowSender } from "./row-sender.ts";

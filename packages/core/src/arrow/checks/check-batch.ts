@@ -6,7 +6,7 @@
 
 import type { Data, DataType, Dictionary, RecordBatch, Schema } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
-import { childTypes, bufferLayoutOf, strideOf } from "../layout.ts";
+import { bufferLayoutOf, childTypes, strideOf } from "../layout.ts";
 import { CHECKED, isMade, type MadeBatch } from "../make-batch.ts";
 import { storedName } from "../schema.ts";
 import { typeText } from "../type-text.ts";

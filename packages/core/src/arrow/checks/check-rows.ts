@@ -4,7 +4,7 @@
  * untrusted sources and those whose cells are read (AV-3), after `checkBatch`.
  */
 import { type Data, type DataType, type Dictionary, type RecordBatch, Type, type Union } from "apache-arrow";
-import { childTypes, type Layout, bufferLayoutOf, strideOf } from "../layout.ts";
+import { bufferLayoutOf, childTypes, type Layout, strideOf } from "../layout.ts";
 import { invalid } from "./check-batch.ts";
 
 /** Checking fewer rows again costs less than remembering their batch. */

@@ -16,7 +16,7 @@ import {
   Type,
 } from "apache-arrow";
 import { KhonsuError } from "../../errors.ts";
-import { childTypes, bufferLayoutOf } from "../layout.ts";
+import { bufferLayoutOf, childTypes } from "../layout.ts";
 
 const INT_BITS: readonly number[] = [8, 16, 32, 64];
 const DECIMAL_BITS: readonly number[] = [32, 64, 128, 256];

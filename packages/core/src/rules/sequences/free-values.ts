@@ -11,9 +11,9 @@ import { ROW_WRITES_MAX } from "../../engine/batch-rows.ts";
 import { KhonsuError } from "../../errors.ts";
 import { orderedName } from "../../table/index-range.ts";
 import type { SortValue } from "../../table/sort-value.ts";
-import { largestAfter } from "./largest-values.ts";
 import type { RuleStore } from "../rule-store.ts";
 import type { RuledTable, SequenceFiller } from "../ruled-table.ts";
+import { largestAfter } from "./largest-values.ts";
 
 /** A client looks up this many ranges of an index for a batch. The commit refuses any other duplicate. */
 const RANGES_MAX = 256;

@@ -7,9 +7,9 @@ import { cellsOf } from "../../engine/table-reader.ts";
 import { type Bound, FIRST, type IndexQuery, LAST } from "../../table/index-range.ts";
 import { layoutOf } from "../../table/partition-layout.ts";
 import type { SortValue } from "../../table/sort-value.ts";
-import type { Sequence } from "./counter.ts";
 import { type RuleStore, type SequenceUse, tableIn } from "../rule-store.ts";
 import type { IndexPart, RuledTable, SequenceFiller } from "../ruled-table.ts";
+import type { Sequence } from "./counter.ts";
 import { ValueSpans } from "./value-spans.ts";
 
 /** A client that searches a table holds this many of its rows at a time. */

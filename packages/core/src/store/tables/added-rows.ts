@@ -94,7 +94,11 @@ function tryRows(
 function canAppend(open: OpenTable, { rows }: RowBuffer, checksTable: boolean): boolean {
   const { ordered, numRows } = open.table.rows;
   // The ordered dictionaries of an emptied table start again (AV-24), which no change record expresses.
-  if (ordered !== undefined && numRows > 0 && countInRange(open, 0, { index: "", low: FIRST, high: LAST }) === 0)
+  if (
+    ordered !== undefined &&
+    numRows > 0 &&
+    countInRange(open, 0, { index: "", low: FIRST, high: LAST }) === 0
+  )
     return false;
   return rows.every(
     ({ key }) =>

@@ -10,9 +10,9 @@ import { CommitConflict, writeConflict } from "../../isolation/commit-conflict.t
 import { appended, NONE } from "../../isolation/growing-list.ts";
 import type { Version } from "../../isolation/version-chain.ts";
 import { isPartitionKey } from "../../partition-key.ts";
-import { isSamePartitioning } from "../../schema/partitioning.ts";
 import type { RowKey } from "../../row-codec/row-key.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
+import { isSamePartitioning } from "../../schema/partitioning.ts";
 import { isGuarded, type TableDefinition } from "../../table/definition.ts";
 import type { IndexQuery, IndexRange } from "../../table/index-range.ts";
 import { lastReadOf } from "../../transaction/baselines.ts";

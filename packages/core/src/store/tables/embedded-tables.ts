@@ -11,8 +11,8 @@ import { writeConflict } from "../../isolation/commit-conflict.ts";
 import type { HandleStore } from "../../row-api/keyed-table.ts";
 import { keyNameAfter } from "../../row-codec/composite-key.ts";
 import type { Row } from "../../row-codec/row-codec.ts";
-import type { SomeRowType } from "../../schema/row-type.ts";
 import type { TransactionRules } from "../../rules/transaction-rules.ts";
+import type { SomeRowType } from "../../schema/row-type.ts";
 import type { TableDefinition } from "../../table/definition.ts";
 import type { PartitionLayout } from "../../table/partition-layout.ts";
 import { missingPartition } from "../../table/partition-layout.ts";
@@ -25,7 +25,7 @@ import type { TransactionState } from "../../transaction/transaction-state.ts";
 import { put, startOf, stepsOf } from "../../transaction/writes.ts";
 import { append, upsert } from "./added-rows.ts";
 import { changeDefinition, requireDefinitions } from "./definition-writes.ts";
-import { ownLayout, keyOfPartition, readRows, rulesOf } from "./embedded-partitions.ts";
+import { keyOfPartition, ownLayout, readRows, rulesOf } from "./embedded-partitions.ts";
 import { keyColumnOf, OpenTable } from "./open-table.ts";
 
 /** It has no state of its own, so a transaction may have any number of them. */

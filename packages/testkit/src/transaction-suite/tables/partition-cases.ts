@@ -246,9 +246,9 @@ export const PARTITION_CASES: Cases = {
         for await (const [key, rows] of tx.scan()) assert.equal(rows.numRows, key === "sales" ? 23 : 24);
         const { partitionBy, partitions, rowCount } = (await tx.describeTable("sales"))!;
         assert.deepEqual([partitionBy, partitions, rowCount], [["shop"], 4, 23]);
-        const [, listed] = await internalsOf(tx).listTables!();
+        const [, listed] = await internalsOf(tx).listTables();
         assert.deepEqual([listed!.rows, listed!.partitions!.length], [23, 4]);
-        const batches = internalsOf(tx).batchTable!("sales");
+        const batches = internalsOf(tx).batchTable("sales");
         const metadata = (await batches.metadata())!;
         const found = await batches.matching(metadata, keyIndexOf(metadata.keyColumn!), Sale.toBatch(SALES));
         assert.deepEqual(sorted(Sale.each([found])), SALES.slice(1));

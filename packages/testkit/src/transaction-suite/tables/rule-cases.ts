@@ -267,7 +267,7 @@ export const RULE_CASES: Cases = {
     });
     const shows = (...ids: number[]) => Show.toBatch(ids.map((id) => ({ id, title: "" })));
     await run(stores, async (tx) => {
-      const table = internalsOf(tx).batchTable!("shows");
+      const table = internalsOf(tx).batchTable("shows");
       const control = {
         run: finish,
         apply: (_: unknown, write: () => Generator<void, void>) => finish(write()),

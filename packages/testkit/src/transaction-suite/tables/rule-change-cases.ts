@@ -174,8 +174,8 @@ export const RULE_CHANGE_CASES: Cases = {
       });
       await tx.alterTable("tickets", { dropIndexes: ["byShow"] });
     });
-    await run(stores, (tx) => internalsOf(tx).batchTable!("shows").rename("events"));
-    await run(stores, (tx) => internalsOf(tx).batchTable!("tickets").rename("seats"));
+    await run(stores, (tx) => internalsOf(tx).batchTable("shows").rename("events"));
+    await run(stores, (tx) => internalsOf(tx).batchTable("tickets").rename("seats"));
     const insert = (row: Record<string, number>) =>
       codeOfCall(() => run(stores, (tx) => tx.table("seats").insert(row)));
     assert.deepEqual(

@@ -191,7 +191,7 @@ export const SEQUENCE_CASES: Cases = {
     await run(stores, (tx) => ordersOf(tx).insert({ shop: 1, n: 1 }));
     for (const [name, row] of Object.entries({ given: { id: 5 }, drawn: {} })) {
       const create = async (tx: TransactionContext) => {
-        await internalsOf(tx).listTables!();
+        await internalsOf(tx).listTables();
         await tx.table(name, SHAPES["last in the key"]).insert({ shop: 1, n: 1, ...row });
       };
       await run(stores, create, { maxRetries: 0 });
@@ -270,7 +270,7 @@ export const SEQUENCE_CASES: Cases = {
     const type = SHAPES["last in a unique index"] as unknown as Shape;
     const row = { shop: 1, id: 2, n: 9 };
     const removals: Record<string, (tx: TransactionContext) => unknown> = {
-      truncation: (tx) => internalsOf(tx).batchTable!("orders").truncate([]),
+      truncation: (tx) => internalsOf(tx).batchTable("orders").truncate([]),
       row: (tx) => tx.table("orders", type).upsert(row),
       batch: (tx) => tx.upsert("orders", batchOf(row)),
     };

@@ -46,9 +46,9 @@ export async function rowsIn(stores: SuiteStores, table: string): Promise<unknow
 
 /** PT-1, PT-2, PT-7: what is wrong with the stored keys of a partitioned table. It needs a snapshot. */
 export async function layoutFaults(tx: TransactionContext, name: string): Promise<string[]> {
-  const [table] = await internalsOf(tx).listTables!({ key: name });
+  const [table] = await internalsOf(tx).listTables({ key: name });
   const layout = layoutOf(name, table?.definition);
-  const stored = await internalsOf(tx).listTables!({ prefix: `\u0000khonsu\u0000${name}\u0000` });
+  const stored = await internalsOf(tx).listTables({ prefix: `\u0000khonsu\u0000${name}\u0000` });
   const faults = stored.flatMap(({ key, definition }) =>
     layout?.keys.includes(key) && JSON.stringify(definition) === JSON.stringify(table!.definition)
       ? []
