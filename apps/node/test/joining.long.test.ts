@@ -4,14 +4,8 @@
  */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Code, ConnectError } from "@connectrpc/connect";
 import { connectCluster } from "@khonsu/transport-connect";
-import { startServer } from "@khonsu/transport-connect/internal";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
-import {
-  PeerService,
-  RefusalSchema,
-} from "../../../packages/transport-connect/src/gen/khonsu/peer/v1/peer_pb.ts";
 import { makeCa, signedBy } from "../../../packages/transport-connect/test/helpers/certificates.ts";
 import { announce, announceNode } from "../src/home/running-nodes.ts";
 import { freePorts } from "../src/launcher/free-ports.ts";
@@ -187,28 +181,6 @@ test("a node joins a cluster without a secret, like those that older releases cr
   const second = await start({ join: first.node.address, data: place("d2") });
   await second.node.ready();
   expect(readFileSync(join(place("d2"), CONFIG_FILE), "utf8")).not.toContain("secret");
-});
-
-test("a node of an older release, which has no introductions, is queried for its status", async () => {
-  const refusal = { desc: RefusalSchema, value: { code: "KHONSU_PEER_MISMATCH" } };
-  const refuse = () => {
-    throw new ConnectError("This is node 1, not node 0", Code.FailedPrecondition, undefined, [refusal]);
-  };
-  const status = sampleStatus(3);
-  const server = await startServer({
-    port: 0,
-    routes: (router) => router.service(PeerService, { link: refuse, bulk: refuse }),
-    http: (_request, response) => {
-      response.end(JSON.stringify(status));
-      return true;
-    },
-  });
-  const address = `127.0.0.1:${server.port}`;
-  const found = await clusterToJoin(address, {});
-  const secret = { texts: ["a secret of the cluster"] };
-  await expect(clusterToJoin(address, { secret })).rejects.toThrow(/runs an older release.*or to none$/);
-  expect(found).toMatchObject({ clusterId: status.clusterId, name: status.cluster });
-  await server.stop(0);
 });
 
 test("the output has the command that joins from another machine", () => {

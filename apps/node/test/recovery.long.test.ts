@@ -109,19 +109,16 @@ describe("after the loss of two of three nodes", () => {
   });
 });
 
-test("a node keeps large entries in files once its shard excludes earlier releases", async () => {
+test("a node keeps large entries in files", async () => {
   const cluster = await LocalCluster.open(1, { ...LONG_TIMEOUTS, placement: { shards: 1, replicas: 1 } });
   const { data } = cluster.configs[0]!;
   const files = () => readdirSync(join(data, "consensus")).filter((name) => name.endsWith(".value"));
   const large = tableFromArrays({ n: Int32Array.from({ length: 150_000 }, (_, n) => n) });
   try {
-    await cluster.node(1).transact((tx) => tx.write("before", large));
-    expect(files()).toEqual([]);
-    await cluster.node(1).transact((tx) => tx.append("before", large.slice(0, 1)));
-    await cluster.node(1).transact((tx) => tx.write("after", large));
+    await cluster.node(1).transact((tx) => tx.write("large", large));
     expect(files()).toHaveLength(1);
     await cluster.node(1).stop({ force: true });
-    const { stdout } = await khonsu("get", "after", "--dir", data, "--format", "csv");
+    const { stdout } = await khonsu("get", "large", "--dir", data, "--format", "csv");
     expect(stdout).toBe(`n\n${large.getChild("n")!.toArray().join("\n")}\n`);
   } finally {
     await cluster.close();

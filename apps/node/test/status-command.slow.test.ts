@@ -1,6 +1,5 @@
 /** `khonsu status` against running nodes, and its text for degraded clusters. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { reportFrom } from "../src/client/status/fetch-report.ts";
 import type { StatusResponse } from "../src/client/status/fetch-status.ts";
 import { shardsList } from "../src/client/status/shards-text.ts";
 import { statusText } from "../src/client/status/status-text.ts";
@@ -176,17 +175,6 @@ test("`shards list` names no leader that the node only remembers", () => {
 test("a node whose replica of the directory has stopped is not shown as healthy", () => {
   const change = (status: NodeStatus) => ({ ...status, ready: false, problems: ["the directory is fenced"] });
   expect(statusText(sampleReport(300, { change }))).not.toContain("all well");
-});
-
-test("without /cluster.json, as in older releases, the report is built from each node's status", () => {
-  const [first, second, , fourth] = sampleStatuses(300);
-  const responses = [first!, second!, fourth!].map((status) => ({ address: status.address, status }));
-  const report = reportFrom([
-    ...responses,
-    { address: "127.0.0.1:50054", problem: "no answer within 2000 ms" },
-  ]);
-  expect(report.nodes.map(({ standing }) => standing)).toEqual(["ready", "ready", "silent", "ready"]);
-  expect(report.verdict.points[0]).toMatch(/no answer within 2000 ms\. Other nodes still reach it\.$/);
 });
 
 test("with very many shards only those with problems are listed, unless all are requested", () => {

@@ -5,6 +5,8 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { isSameVersion, versionsText } from "../src/client/status/versions.ts";
 import type { NodeStatus } from "../src/node/node-status.ts";
+import { makeReport } from "../src/report/make-report.ts";
+import { digestOf } from "../src/report/node-digest.ts";
 import { sampleStatuses } from "./page/sample-report.ts";
 import { runKhonsu } from "./run-khonsu.ts";
 
@@ -28,7 +30,7 @@ test.each<[(string | null)[], boolean | null, string]>([
   expect(versionsText(versions.map((version, i) => ({ node: i + 1, version })))).toBe(text);
 });
 
-/** Starts servers that have only `/status.json`, like nodes of 0.1.0+1. Returns the first address. */
+/** Starts servers that have only the status of a node, and its report. Returns the first address. */
 async function serve(changes: readonly Partial<NodeStatus>[]): Promise<string> {
   const servers = changes.map(() => createServer().listen(0, "127.0.0.1"));
   onTestFinished(
@@ -36,13 +38,17 @@ async function serve(changes: readonly Partial<NodeStatus>[]): Promise<string> {
   );
   await Promise.all(servers.map((server) => once(server, "listening")));
   const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  for (const [i, status] of sampleStatuses(300).slice(0, changes.length).entries()) {
-    const members = addresses.map((address, j) => ({ ...status.members[j]!, address }));
-    servers[i]!.on("request", (request, response) => {
-      response.statusCode = request.url === "/status.json" ? 200 : 404;
-      response.end(JSON.stringify({ ...status, address: addresses[i], members, ...changes[i] }));
+  const statuses = sampleStatuses(300)
+    .slice(0, changes.length)
+    .map((status, i) => {
+      const members = addresses.map((address, j) => ({ ...status.members[j]!, address }));
+      return { ...status, address: addresses[i]!, members, ...changes[i] };
     });
-  }
+  const responses = statuses.map((status) => ({ node: status.node, digest: digestOf(status, []) }));
+  for (const [i, status] of statuses.entries())
+    servers[i]!.on("request", ({ url }, response) => {
+      response.end(JSON.stringify(url === "/status.json" ? status : makeReport(status, responses)));
+    });
   return addresses[0]!;
 }
 

@@ -54,6 +54,8 @@ export type CallErrorCode =
   /** The request, the call id or an option is malformed. */
   | "KHONSU_INVALID_OPTION"
   | "KHONSU_FRAME_TOO_LARGE"
+  /** The client is of a release that the node no longer serves. */
+  | "KHONSU_PROTOCOL_VERSION"
   | "KHONSU_UNAUTHENTICATED"
   | "KHONSU_PERMISSION_DENIED"
   | "KHONSU_OVERLOADED"

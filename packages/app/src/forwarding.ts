@@ -108,7 +108,7 @@ export class Forwarder {
         reply = await (position === undefined ? send() : position.sendTo(to, send));
         break;
       } catch (error) {
-        // A handler fails only before it runs the call, for example on a node of an earlier release.
+        // A handler fails only before it runs the call.
         if (codeOf(error) === "KHONSU_PEER_FAILED") break;
         mayBeApplied = !isQuery;
         if (!isRepeatable) reply = IN_DOUBT;

@@ -9,9 +9,8 @@
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { LargeMap } from "@khonsu/core/isolation";
-import { type Format, VERSION } from "./format.ts";
 import { HEAD_KEY, segmentKey } from "./key-codec.ts";
-import { encodeHead, encodeShortHead } from "./record.ts";
+import { encodeShortHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
 import { type Part, packed } from "./segments/segment-part.ts";
@@ -129,11 +128,10 @@ export class StoreContents {
   }
 
   /** Ends a group: deletes unused schemas, and writes the head with the new totals. */
-  finish(timestamp: CommitTimestamp, { version }: Format, batch: WriteBatch): void {
+  finish(timestamp: CommitTimestamp, batch: WriteBatch): void {
     this.schemas.sweep(batch);
     const { records, bytes, digest } = this.totals;
-    const encode = version >= VERSION.varints ? encodeShortHead : encodeHead;
-    batch.put(HEAD_KEY, encode(HEAD_KEY, { timestamp, records, bytes, digest }));
+    batch.put(HEAD_KEY, encodeShortHead(HEAD_KEY, { timestamp, records, bytes, digest }));
   }
 
   #write(

@@ -20,30 +20,11 @@ export interface Format {
   readonly journal?: boolean;
 }
 
-const NAME = "khonsu-store";
+const STORE_VERSION = 6;
 
-/** The first version that has each kind of content. Version 2 is version 1 with a journal. */
-export const VERSION = { values: 1, tables: 3, definitions: 4, log: 5, varints: 6 } as const;
-const JOURNAL_VERSION = 2;
-
-/** The layout of a store. It is the oldest one that can hold the data, so that older releases can read it. */
-export function formatFor(version: number, isJournaled: boolean): Format {
-  if (version >= VERSION.tables) return { format: NAME, version, journal: isJournaled };
-  return { format: NAME, version: isJournaled ? JOURNAL_VERSION : VERSION.values };
-}
-
-export const STORE_FORMAT: Format = formatFor(VERSION.values, false);
-
-/** Whether a store with this format needs its journal. */
-export function needsJournal(format: Format): boolean {
-  return Object.values(VERSION).some((version) => isSame(format, formatFor(version, true)));
-}
-
-/** The layouts of a store that can be read with its journal, or without one. */
-export function readableFormats(isJournaled: boolean): readonly Format[] {
-  return Object.values(VERSION).flatMap((version) =>
-    isJournaled ? [formatFor(version, false), formatFor(version, true)] : [formatFor(version, false)],
-  );
+/** The layout in which every store is written. */
+export function storeFormat(isJournaled: boolean): Format {
+  return { format: "khonsu-store", version: STORE_VERSION, journal: isJournaled };
 }
 
 /** Writes the format record. */

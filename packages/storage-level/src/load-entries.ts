@@ -2,7 +2,7 @@
 import { type CommitTimestamp, isKhonsuError, type StoredEntry } from "@khonsu/core";
 import type { StoreContents } from "./contents.ts";
 import { readFailure } from "./failures.ts";
-import type { KeySchemas } from "./lost-types.ts";
+import type { KeySchemas } from "./migrations/lost-types.ts";
 import type { SalvageOptions } from "./options.ts";
 import type { ReadRecords } from "./read-records.ts";
 import { decodeSegment } from "./segments/segment-reader.ts";

@@ -5,7 +5,7 @@
 import { ChunkJoiner } from "@khonsu/core/internal";
 import { LargeMap } from "@khonsu/core/isolation";
 import type { StoreContents } from "./contents.ts";
-import { KeySchemas } from "./lost-types.ts";
+import { KeySchemas } from "./migrations/lost-types.ts";
 import type { SalvageOptions } from "./options.ts";
 import type { SegmentHeader } from "./record.ts";
 import { decodeChunk } from "./segments/segment-reader.ts";

@@ -36,7 +36,7 @@ async function work(group: number, storage: AcceptorStorage, recovered: Recovere
 }
 
 if (process.argv[2] !== undefined && process.argv[1] === import.meta.filename) {
-  const log = await LevelAcceptorLog.open(process.argv[2], { usesValueFiles: () => true });
+  const log = await LevelAcceptorLog.open(process.argv[2]);
   const storages = Array.from({ length: GROUPS }, (_, group) => log.group(String(group)));
   const recovered = await Promise.all(storages.map((storage) => storage.recover()));
   writeSync(1, "open\n");

@@ -38,8 +38,8 @@ afterEach(async () => rm(root, { recursive: true, force: true }));
 const files = async () => (await readdir(location)).filter((name) => name.endsWith(".value")).sort();
 const openWithoutJournal = async (at: string) => LevelAcceptorLog.over(await openSynced(at));
 
-async function opened(usesFiles = true, group = "g") {
-  const log = await LevelAcceptorLog.open(location, { usesValueFiles: () => usesFiles });
+async function opened(group = "g") {
+  const log = await LevelAcceptorLog.open(location);
   const storage = log.group(group);
   const recovered = await storage.recover();
   const write = (...records: DurableRecord[]) =>
@@ -51,22 +51,22 @@ async function opened(usesFiles = true, group = "g") {
   return { log, storage, recovered, slots, write, [Symbol.asyncDispose]: () => log.close() };
 }
 
-async function filled(usesFiles = true, group = "g") {
-  const open = await opened(usesFiles, group);
+async function filled(group = "g") {
+  const open = await opened(group);
   await open.write({ kind: "promised", ballot: ballotOf(1) });
   for (const [i, entry] of ENTRIES.entries())
     await open.write({ kind: "accepted", ballot: ballotOf(1), first: (i + 1) as Slot, entries: [entry] });
   return open;
 }
 
-test("large entries and checkpoints are read from their files, also after a restart without the option", async () => {
+test("large entries and checkpoints are read from their files, also after a restart", async () => {
   {
     await using open = await filled();
     await open.storage.saveImage(checkpoint.slot, checkpointData);
     await open.write({ kind: "checkpoint", checkpoint, trimmed: 0 as Slot });
   }
   expect(await files()).toHaveLength(3);
-  await using open = await opened(false);
+  await using open = await opened();
   const entries = await open.storage.readEntries!(1 as Slot, 3 as Slot);
   const commands = (list: typeof entries) =>
     Buffer.concat(list.flatMap((e) => ("command" in e ? e.command : [])));
@@ -93,15 +93,12 @@ test("files go with trimmed entries, replaced checkpoints and removed groups", a
   expect(await files()).toEqual([]);
 });
 
-test.each([
-  ["without the option", false, "g"],
-  ["for a group whose name is too long for a file", true, "g".repeat(200)],
-])("%s the log stays in LevelDB, where the first release reads it", async (_, usesFiles, group) => {
-  await (await filled(usesFiles, group)).log.close();
+test("the log of a group whose name is too long for a file stays in LevelDB", async () => {
+  const group = "g".repeat(200);
+  await (await filled(group)).log.close();
   expect(await files()).toEqual([]);
-  const log = await openWithoutJournal(location);
-  expect((await log.group(group).recover()).entries).toHaveLength(3);
-  await log.close();
+  await using open = await opened(group);
+  expect(open.slots).toEqual([1, 2, 3]);
 });
 
 test("a log with files has version 4 after a crash, after a stop, and after the next stop", async () => {
@@ -113,7 +110,7 @@ test("a log with files has version 4 after a crash, after a stop, and after the 
   location = join(root, "crashed");
   for (let stop = 0; stop < 2; stop++) {
     await expect(openWithoutJournal(location)).rejects.toMatchObject(refusal);
-    await using open = await opened(false);
+    await using open = await opened();
     expect(open.slots).toEqual([1, 2, 3]);
   }
 });
@@ -223,17 +220,12 @@ test("a file is durable before its batch, and outlives a batch that fails to rep
     steps.push("batch");
     await disk.batch(operations, { sync: true });
   };
-  const advanceFormat = async () => void steps.push("format");
-  const values = new ValueFiles(
-    location,
-    { ...disk, batch, advanceFormat, close: async () => {} },
-    () => true,
-  );
+  const values = new ValueFiles(location, { ...disk, batch, close: async () => {} });
   const key = Uint8Array.of(9);
   const put = (byte: number) =>
     values.batch([{ type: "put", key, value: new Uint8Array(LARGE).fill(byte) }], { sync: true });
   await put(1);
-  expect(steps).toEqual(["format", "file", "directory", "batch"]);
+  expect(steps).toEqual(["file", "directory", "batch"]);
   isFailing = true;
   await expect(put(2)).rejects.toThrow("no power");
   await values.close();

@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(async () => rm(root, { recursive: true, force: true }));
 
-/** Opens a log like a release without journal support. */
+/** Opens a log in the way that suits only one without a journal. */
 const openWithoutJournal = async (location: string) => LevelAcceptorLog.over(await openSynced(location));
 
 /** Checks that the log has all slots before `slot`, and accepts that one. */
@@ -41,12 +41,12 @@ async function accept(log: LevelAcceptorLog, slot: number) {
 }
 
 test.each([2, 3])(
-  "a log of version %i opens without data loss, and needs no journal after it was closed",
+  "a log of version %i opens without data loss, and has version 4 afterwards",
   async (version) => {
     const location = await unpacked(`acceptor log ${version}`, root);
     await (await accept(await LevelAcceptorLog.open(location), 6)).close();
-    await (await accept(await openWithoutJournal(location), 7)).close();
-    await (await accept(await LevelAcceptorLog.open(location), 8)).close();
+    await expect(openWithoutJournal(location)).rejects.toThrow("acceptor-log 4");
+    await (await accept(await LevelAcceptorLog.open(location), 7)).close();
   },
 );
 

@@ -31,13 +31,13 @@ async function expectItems(db: Khonsu): Promise<void> {
   await expect(duplicate).rejects.toMatchObject({ code: "KHONSU_CONSTRAINT_VIOLATED" });
 }
 
-test.each([1, 2])("a store of version %i gets version 4 with its first definition", async (version) => {
+test.each([1, 2])("a store of version %i takes a definition", async (version) => {
   const location = await unpacked(`version ${version}`, root);
   {
     await using db = await open(location);
     await db.transact((tx) => tx.defineTable("items", Item));
   }
-  expect(await storeFormatAt(location)).toMatchObject({ version: 4 });
+  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
   await using db = await open(location);
   await expectItems(db);
 });

@@ -35,9 +35,13 @@ test.each([
   expect(await rowsIn(db)).toEqual(WRITTEN);
   expect(await db.transact((tx) => [...tx.read("words")!.getChild("word")!])).toEqual(["x", "y", null, "x"]);
   expect(await db.transact((tx) => tx.has("gone"))).toBe(false);
-  await db.transact((tx) => tx.write("other", Item.toBatch([])));
   await db.close();
   expect(await storeFormatAt(location)).toMatchObject({ version });
+
+  db = await open();
+  await db.transact((tx) => tx.write("other", Item.toBatch([])));
+  await db.close();
+  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
 
   db = await open();
   await db.transact((tx) => {
@@ -58,28 +62,26 @@ test.each([
   await db.close();
 });
 
-test.each([
-  ["rows of version 4", 4],
-  ["rows of version 5", 5],
-  ["rows of version 6", 6],
-])("a stored directory with %s opens whole, and accepts row changes", async (name, version) => {
-  const location = await unpacked(name, root);
-  const open = async () => Khonsu.open({ storage: await LevelStorage.open(location) });
-  {
-    await using db = await open();
-    expect(await contentsOf(db)).toEqual(await expectedContents());
-  }
-  expect(await storeFormatAt(location)).toMatchObject({ version });
-  for (const [i, change] of FURTHER_CHANGES.entries()) {
+test.each([4, 5, 6])(
+  "a stored directory with rows of version %i opens whole, and accepts row changes",
+  async (version) => {
+    const location = await unpacked(`rows of version ${version}`, root);
+    const open = async () => Khonsu.open({ storage: await LevelStorage.open(location) });
     {
       await using db = await open();
-      await db.transact(change);
+      expect(await contentsOf(db)).toEqual(await expectedContents());
     }
-    await using db = await open();
-    expect(await contentsOf(db)).toEqual(await expectedContents(i + 1));
-  }
-  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
-});
+    for (const [i, change] of FURTHER_CHANGES.entries()) {
+      {
+        await using db = await open();
+        await db.transact(change);
+      }
+      await using db = await open();
+      expect(await contentsOf(db)).toEqual(await expectedContents(i + 1));
+    }
+    expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
+  },
+);
 
 test("tables of version 4 open although their schemas have lost a byte order mark and a lone surrogate", async () => {
   const location = await unpacked("names of version 4", root);

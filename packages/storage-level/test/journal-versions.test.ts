@@ -13,6 +13,7 @@ import { readJournal } from "../src/journal/read-journal.ts";
 import { RECORD_V2 } from "../src/journal/record-v2.ts";
 import { HEAD_KEY } from "../src/key-codec.ts";
 import { decodeHead, encodeShortHead } from "../src/record.ts";
+import { unpacked } from "./earlier-stores.ts";
 import { memoryDatabase } from "./media.ts";
 
 const Account = rowType({ id: new Int32(), balance: new Float64() }, { key: "id" });
@@ -60,20 +61,17 @@ test.each([10, 1_000_000])(
   },
 );
 
-test("a store keeps version 1 up to the group that advances its format", async () => {
-  const open = async () => Khonsu.open({ storage: await LevelStorage.open(root) });
-  {
-    await using db = await open();
-    await db.transact((tx) => tx.write("accounts", Account.toBatch([{ id: 1, balance: 0 }])));
-    await db.transact((tx) => tx.table("accounts", Account).update(1, { balance: 1 }));
-    expect(await versions()).toEqual([1, 1]);
+test("a store of an earlier release keeps version 1 up to the group that advances its format", async () => {
+  const location = await unpacked("version 3", root);
+  const newestVersion = async () => {
+    const { headers, newest } = (await readJournal(location))!;
+    return headers[newest].version;
+  };
+  await using db = await Khonsu.open({ storage: await LevelStorage.open(location) });
+  for (const version of [1, 2]) {
+    await db.transact((tx) => tx.write("accounts", Account.toBatch([{ id: 1, balance: version }])));
+    expect(await newestVersion()).toBe(version);
   }
-  for (const balance of [2, 3]) {
-    await using db = await open();
-    expect(await db.transact((tx) => tx.table("accounts", Account).get(1)!.balance)).toBe(balance - 1);
-    await db.transact((tx) => tx.table("accounts", Account).update(1, { balance }));
-  }
-  expect(await versions()).toEqual([2, 2]);
 });
 
 test("the version stays, with all records, if LevelDB cannot flush them", async () => {

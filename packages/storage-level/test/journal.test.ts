@@ -23,7 +23,7 @@ import { Journal, type JournalLimits } from "../src/journal/journal.ts";
 import { decodeFileHeader, FILE_HEADER_BYTES } from "../src/journal/journal-file.ts";
 import { JournaledDatabase } from "../src/journal/journaled-database.ts";
 import { readJournal } from "../src/journal/read-journal.ts";
-import { RECORD_V1 } from "../src/journal/record-v1.ts";
+import { RECORD_V2 } from "../src/journal/record-v2.ts";
 import { flush } from "../src/node/leveldb.ts";
 import { copyDatabase, memoryDatabase } from "./media.ts";
 
@@ -52,15 +52,14 @@ async function written(): Promise<readonly [number, number]> {
   const bytes = await readFile(journal());
   const header = decodeFileHeader(bytes)!;
   const ends = [FILE_HEADER_BYTES];
-  // The first record is that of the store's creation.
-  for (let sequence = 1; sequence <= 1 + COMMITS.length; sequence++)
-    ends.push(RECORD_V1.endOf(bytes, { ...header, at: ends.at(-1)!, sequence })!);
+  for (let sequence = header.first; sequence < header.first + COMMITS.length; sequence++)
+    ends.push(RECORD_V2.endOf(bytes, { ...header, at: ends.at(-1)!, sequence })!);
   return [ends.at(-2)!, ends.at(-1)!];
 }
 
 /** The journal file that holds all records. */
 function journal(of = location): string {
-  return join(of, "JOURNAL-1");
+  return join(of, "JOURNAL-0");
 }
 
 /** Simulates a power loss in which LevelDB loses its log. */
@@ -127,7 +126,7 @@ test("a store that lost one or both journal files is rejected, and so is a journ
   await written();
   await rm(journal());
   await expect(LevelStorage.open(location)).rejects.toMatchObject({ code: "KHONSU_STORAGE_CORRUPT" });
-  await rm(join(location, "JOURNAL-0"));
+  await rm(join(location, "JOURNAL-1"));
   await expect(LevelStorage.open(location)).rejects.toMatchObject({
     message: expect.stringMatching(/journal .* is lost/),
   });
@@ -142,7 +141,7 @@ test("a close empties a long journal, whose store is still missed if it is lost"
   const storage = await LevelStorage.open(location);
   const commits = Array.from({ length: 40 }, (_, i) => commit(i + 1, put(`key ${i}`, numbered(i, 5000))));
   for (const one of commits) await storage.write([one]);
-  expect((await readJournal(location))!.records.length).toBeGreaterThan(commits.length);
+  expect((await readJournal(location))!.records.length).toBe(commits.length);
   await storage.close();
   expect((await readJournal(location))!.records).toEqual([]);
   await loseLogs(location);
@@ -181,7 +180,8 @@ test("records count although they follow a crash between a switch of files and i
   const first = await Journal.create(location, limits);
   for (const byte of [1, 2, 3]) await first.append(record(byte), 80, settle);
   await first.close();
-  await writeFile(journal(), zeroed(await readFile(journal()), FILE_HEADER_BYTES));
+  const newer = join(location, "JOURNAL-1");
+  await writeFile(newer, zeroed(await readFile(newer), FILE_HEADER_BYTES));
   const second = Journal.resume(location, (await readJournal(location))!, limits);
   await second.clear(settle);
   await second.append(record(4), 80, settle);
@@ -222,7 +222,7 @@ test("a store of format 1 gets a journal when it is opened, and records that in 
   });
   const format = await level.get(Uint8Array.of(1));
   await level.close();
-  expect(Buffer.from(format!).toString("utf8")).toContain('"version":2');
+  expect(Buffer.from(format!).toString("utf8")).toContain('"version":6,"journal":true');
 });
 
 test("unsynced writes are not undone by an earlier journal", async () => {

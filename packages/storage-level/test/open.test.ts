@@ -90,10 +90,10 @@ test("a LevelDB that is not Khonsu's is rejected and left unchanged", async () =
 test("an unknown format version is rejected with its number", async () => {
   const database = memoryDatabase();
   await (await LevelStorage.over(database)).close();
-  const { STORE_FORMAT, writeFormat } = await import("../src/format.ts");
+  const { storeFormat, writeFormat } = await import("../src/format.ts");
   const { WriteBatch } = await import("../src/write-batch.ts");
   const batch = new WriteBatch();
-  writeFormat({ ...STORE_FORMAT, version: 2 }, batch);
+  writeFormat({ ...storeFormat(false), version: 2 }, batch);
   await database.batch(batch.operations, { sync: true });
   const error = await LevelStorage.over(database).catch((reason: unknown) => reason);
   expect(error).toMatchObject({ code: "KHONSU_STORAGE_FORMAT" });

@@ -55,6 +55,7 @@ export class AppSocket {
   /** The items that wait while a token is checked; undefined while none is. */
   #waiting: string[] | undefined = undefined;
   #isPaused = false;
+  #version: 1 | 2 | 3 = 1;
   #isEnded = false;
 
   constructor(stream: MessageStream, source: CallSource, backlog: Backlog, options: AppSocketOptions) {
@@ -140,14 +141,9 @@ export class AppSocket {
     const startedAt = systemRuntime.now();
     for (let i = 0; i < items.length && !this.#isEnded; i++) {
       const fields = new Fields(items[i]!);
-      switch (items[i] === HELLO && !this.#subscriptions.isVersion2 ? HELLO : fields.next()) {
-        case HELLO:
-          this.#subscriptions.isVersion2 = true;
-          this.#calls.beginOrder();
-          this.#send(HELLO_RESPONSE);
-          break;
+      switch (fields.next()) {
         case "call":
-          this.#calls.call(fields, this.#identity!, startedAt);
+          this.#calls.call(fields, this.#caller, startedAt);
           break;
         case "confirm":
           this.#calls.confirm(fields, this.#identity!);
@@ -166,10 +162,7 @@ export class AppSocket {
           else void this.#identifyFor(items.slice(i));
           return;
         case "ping":
-          if (items[i] === HELLO_3 && !this.#subscriptions.isVersion3) {
-            this.#subscriptions.isVersion3 = true;
-            this.#calls.announceQueries();
-          } else if (this.#limits.admitsPing()) this.#send("pong");
+          this.#ping(items[i]!);
           break;
         default:
           this.#end();
@@ -177,10 +170,27 @@ export class AppSocket {
     }
   }
 
+  /** A client's first two pings name its version of the items. They are not limited like the others. */
+  #ping(item: string): void {
+    if (item === HELLO && this.#version === 1) {
+      this.#version = 2;
+      this.#send(HELLO_RESPONSE);
+    } else if (item === HELLO_3 && this.#version === 2) this.#version = 3;
+    else if (this.#limits.admitsPing()) this.#send("pong");
+  }
+
+  /** The client's identity, or the error with which its calls and subscriptions are refused. */
+  get #caller(): Identity | CallError {
+    if (this.#version === 3) return this.#identity!;
+    const message = "Cannot serve the client: it is of a release before 0.5.0. Upgrade it";
+    return new CallError("KHONSU_PROTOCOL_VERSION", message);
+  }
+
   #watch(fields: Fields): void {
     const [number, name] = [fields.next(), fields.next()];
     try {
-      if (this.#identity instanceof CallError) throw this.#identity;
+      const caller = this.#caller;
+      if (caller instanceof CallError) throw caller;
       this.#subscriptions.add(number, {
         name,
         parts: (argumentsIn(fields, this.#options) ?? "").split(PART_SEPARATOR),

@@ -108,8 +108,7 @@ export class Deployment {
   }
 }
 
-/** A new cluster declares no tables until each of its nodes has reported its release. */
 function isTemporary(error: unknown): boolean {
   if (isOutage(error) || isInDoubt(error)) return true;
-  return isKhonsuError(error) && (error.retryable || error.code === "KHONSU_STORAGE_FORMAT");
+  return isKhonsuError(error) && error.retryable;
 }

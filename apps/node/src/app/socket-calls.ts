@@ -36,10 +36,8 @@ export class SocketCalls {
   readonly #mutations: Mutations;
   readonly #send: (item: string) => void;
   readonly #hasRoom: () => boolean;
-  /** Undefined for a client of an earlier release, which resends its calls in any order. */
-  #order: ClientOrder | undefined = undefined;
-  /** Undefined for a client that does not know the item. */
-  #queries: QueryNotices | undefined = undefined;
+  readonly #order = new ClientOrder(systemRuntime, { isResent: true });
+  readonly #queries: QueryNotices;
   /** The replies that may still be confirmed. Without this bound, confirmations would escape the limits. */
   #unconfirmedCount = 0;
 
@@ -54,21 +52,14 @@ export class SocketCalls {
     this.#options = options;
     this.#mutations = mutations;
     this.#send = send;
-  }
-
-  beginOrder(): void {
-    this.#order = new ClientOrder(systemRuntime, { isResent: true });
-  }
-
-  announceQueries(): void {
-    this.#queries = new QueryNotices(systemRuntime, this.#send);
+    this.#queries = new QueryNotices(systemRuntime, send);
   }
 
   resume(): void {
-    this.#order?.resume(() => this.#send("resumed"));
+    this.#order.resume(() => this.#send("resumed"));
   }
 
-  /** @param identity an error if the token was refused */
+  /** @param identity an error if the client or its token was refused */
   call(fields: Fields, identity: Identity | CallError, startedAt: number): void {
     const { functionOf, limits } = this.#options;
     const [number, id, name] = [fields.next(), fields.next(), fields.next()];
@@ -119,6 +110,7 @@ class SocketCall {
   share: Disposable | undefined = undefined;
   readonly #options: CallOptions;
   readonly #send: (item: string) => void;
+  /** Undefined for a query. */
   readonly #order: ClientOrder | undefined;
   readonly #number: string;
   readonly #name: string;
@@ -146,17 +138,16 @@ class SocketCall {
   /** It takes its position now, although it may start only after the client's queries have run. */
   asMutation(request: CallRequest, { route }: AppFunction): this {
     this.#request = request;
-    if (this.#order === undefined) return this;
     this.#route = routeFor(route, request.args);
-    this.#position = this.#order.add(this.#route);
+    this.#position = this.#order!.add(this.#route);
     return this;
   }
 
   start(onEnd: (reply: string | undefined) => void): void {
     void this.#options.call(this.#request!, this.#position).then((reply) => {
-      this.#order?.end(this.#route, this.#position!, reply);
+      this.#order!.end(this.#route, this.#position!, reply);
       // AP-24: the client resumes only after such a reply, so it does not wait for subscriptions.
-      const isUrgent = this.#order !== undefined && mayBeResent(errorCodeOf(reply));
+      const isUrgent = mayBeResent(errorCodeOf(reply));
       if (isUrgent) this.onReply(reply);
       onEnd(isUrgent ? undefined : reply);
     });
@@ -170,7 +161,7 @@ class SocketCall {
   }
 
   onOverlap(): void {
-    if (this.#order !== undefined) this.#send(`overlap ${this.#number}`);
+    this.#send(`overlap ${this.#number}`);
   }
 }
 

@@ -43,9 +43,6 @@ const EXPIRED = errorReply(unknownToken());
 
 export class SocketSubscriptions implements Subscriber {
   heardAt = systemRuntime.now();
-  /** Whether the client has said that it knows these versions of the items. */
-  isVersion2 = false;
-  isVersion3 = false;
   /** The size of the latest results of all subscriptions. */
   resultBytes = 0;
   readonly #options: SubscriptionOptions;
@@ -141,7 +138,7 @@ export class SocketSubscriptions implements Subscriber {
 
   #listenerOf(number: string): WatchListener {
     return {
-      takesAbbreviations: this.isVersion2,
+      takesAbbreviations: true,
       onReplies: (replies) => {
         if (this.checkOwner()) this.send(`value ${number} ${replies.join(PART_SEPARATOR)}`);
       },
@@ -160,10 +157,7 @@ export class SocketSubscriptions implements Subscriber {
         this.send(`end ${number} ${reply}`);
       },
       onConnectionChange: (connected) => {
-        if (connected) return;
-        // An earlier client can learn of an outage only from the end, and then tries another node.
-        if (this.isVersion3) this.send(`stale ${number}`);
-        else this.#all.get(number)?.end(UNAVAILABLE);
+        if (!connected) this.send(`stale ${number}`);
       },
     };
   }
@@ -189,7 +183,7 @@ export class SocketSubscriptions implements Subscriber {
     this.#round = items;
     send();
     this.#round = undefined;
-    // A client of an earlier release expects the results before the replies that they include.
+    // The results come before the replies that they include.
     const isReply = (item: string) => item.startsWith("reply ");
     if (items.length > 0)
       this.#sink.send([...items.filter((item) => !isReply(item)), ...items.filter(isReply)].join("\n"));

@@ -54,8 +54,7 @@ export interface NodeReport {
   readonly zone: string | null;
   readonly weight: number;
   readonly state: MemberStatus["state"];
-  /** `older`: the node responds, but its release does not support this report. */
-  readonly standing: "ready" | "not ready" | "silent" | "older";
+  readonly standing: "ready" | "not ready" | "silent";
   /** The reasons why the node does not respond or is not ready. */
   readonly problems: readonly string[];
   /** Problems that need attention although the node serves. */

@@ -4,7 +4,7 @@
  */
 
 import type { ShardStateMachine } from "@khonsu/cluster/internal";
-import { codeOf, messageOf } from "@khonsu/core/errors";
+import { messageOf } from "@khonsu/core/errors";
 import type { FunctionDigest } from "../node/metrics/function-metrics.ts";
 import type { RecentEvents } from "../node/metrics/recent-events.ts";
 import type { NodeStatus } from "../node/node-status.ts";
@@ -83,14 +83,11 @@ export class ClusterReporter {
     try {
       const bytes = await this.#options.call(node, TIMEOUT_MS);
       const digest = JSON.parse(Buffer.from(bytes).toString()) as NodeDigest;
-      if (digest.format !== 1) return { node, isOlder: true, last };
+      if (digest.format !== 1) return { node, problem: "its report has an unknown format", last };
       this.#last.set(node, digest);
       return { node, digest };
     } catch (error) {
-      const problem = messageOf(error);
-      // A node of an older release that does not support the request responds in this way.
-      const isOlder = codeOf(error) === "KHONSU_PEER_FAILED" && problem.includes("There is no channel");
-      return { node, problem, isOlder, last };
+      return { node, problem: messageOf(error), last };
     }
   }
 }

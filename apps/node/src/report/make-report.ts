@@ -32,7 +32,7 @@ export function makeReport(
 ): ClusterReport {
   const digests = responses.flatMap(({ digest }) => (digest === undefined ? [] : [digest]));
   const members = status.members.filter(({ state }) => state !== "gone");
-  const reached = reachedBy(responses, digests, members);
+  const reached = reachedBy(digests, members);
   const { needsMajority = true } = status;
   const shards = shardReports(status.shards, digests, reached, needsMajority);
   const dates = digests.flatMap(({ date }) => date ?? []).sort((a, b) => a - b);
@@ -66,13 +66,8 @@ export function makeReport(
   };
 }
 
-function reachedBy(
-  responses: readonly NodeResponse[],
-  digests: readonly NodeDigest[],
-  members: readonly MemberStatus[],
-): ReadonlySet<number> {
+function reachedBy(digests: readonly NodeDigest[], members: readonly MemberStatus[]): ReadonlySet<number> {
   const reached = new Set(digests.flatMap(({ node, reaches }) => [node, ...reaches]));
-  for (const { isOlder, node } of responses) if (isOlder) reached.add(node);
   return new Set(members.map(({ node }) => node).filter((node) => reached.has(node)));
 }
 
@@ -91,7 +86,7 @@ function nodeReport(
     weight,
     state,
     standing: readinessOf(response),
-    problems: digest?.problems ?? (why === undefined || response?.isOlder ? [] : [causeOf(why)]),
+    problems: digest?.problems ?? (why === undefined ? [] : [causeOf(why)]),
     warnings: [...(digest?.warnings ?? []), ...warnings],
     version: digest?.version ?? null,
     ...(digest?.appVersion !== undefined && { appVersion: digest.appVersion }),
@@ -122,7 +117,7 @@ function causeOf(problem: string): string {
 
 function readinessOf(response: NodeResponse | undefined): NodeReport["standing"] {
   if (response?.digest !== undefined) return response.digest.ready ? "ready" : "not ready";
-  return response?.isOlder ? "older" : "silent";
+  return "silent";
 }
 
 function trafficOf(digests: readonly NodeDigest[]): Omit<TrafficReport, "latencyMs"> {

@@ -46,12 +46,10 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
 /** The result of querying a node. */
 export interface NodeResponse {
   readonly node: number;
-  /** The node's response; undefined if it did not respond, or if its release does not support the request. */
+  /** The node's response; undefined if it did not respond. */
   readonly digest?: NodeDigest | undefined;
   /** The reason why there is no digest. */
   readonly problem?: string | undefined;
-  /** Whether the node responded that it does not support the request. */
-  readonly isOlder?: boolean;
   /** The node's last response, kept while it does not respond. */
   readonly last?: NodeDigest | undefined;
 }

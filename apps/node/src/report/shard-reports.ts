@@ -47,7 +47,7 @@ export function shardReports(
     const reported = (responses.get(shard) ?? []).filter(({ node }) => replicas.includes(node));
     const isVoting = (node: number): boolean => {
       const here = reported.find((replica) => replica.node === node)?.here;
-      // A node that only others reach, or one of an older release, is assumed to vote.
+      // A node that only others reach is assumed to vote.
       if (here === undefined) return reached.has(node) && !responding.has(node);
       return VOTING.has(here.role) && !here.logStalled;
     };

@@ -118,7 +118,7 @@ async function openIn(
 /** Whether the new node would serve clients that the cluster refuses. */
 function lacksTokens({ guards }: NewNode, { asksClients, tokens }: ClusterToJoin): boolean {
   if (tokens !== undefined) return guards.tokens === undefined;
-  return asksClients === true && !authenticatesClients(guards);
+  return asksClients && !authenticatesClients(guards);
 }
 
 function isOfAnother({ clusterId }: ExistingNode, target: ClusterToJoin | undefined): boolean {

@@ -23,10 +23,8 @@ export interface ClusterToJoin {
   readonly freeNumber: number;
   /** The address of this machine for members of the cluster. */
   readonly ownHost: string;
-  /**
-   * Whether the cluster requires a token or a certificate from clients. Older releases do not report this.
-   */
-  readonly asksClients?: boolean;
+  /** Whether the cluster requires a token or a certificate from clients. */
+  readonly asksClients: boolean;
   /** The token file of the node that has responded, with digests; undefined if it has sent none. */
   readonly tokens?: string;
   /** The settings that the new node needs to authenticate itself and its clients. */
@@ -91,39 +89,11 @@ async function introduction(
   guards: Guards,
 ): Promise<Introduced> {
   const { secret } = guards;
-  try {
-    const { cluster, members, node, ...rest } = await fetchIntroduction({ address, tls, secret });
-    return {
-      ...rest,
-      name: cluster,
-      members: seeds(members, { node, address }),
-      ownHost: await ownHostTowards(address),
-    };
-  } catch (error) {
-    // A node of an older release does not support introductions, but its status is public.
-    if (codeOf(error) !== "KHONSU_PEER_MISMATCH") throw error;
-    if (secret !== undefined && !secret.isOptional)
-      throw new CommandError("The node runs an older release, and has no cluster secret", {
-        code: "KHONSU_PEER_UNAUTHENTICATED",
-      });
-    return fromStatus(address, tls);
-  }
-}
-
-async function fromStatus(address: string, identity: TlsIdentity | undefined): Promise<Introduced> {
-  const { fetchCluster } = await import("../client/status/fetch-status.ts");
-  const tls = identity && { ...identity, ca: identity.peerCa };
-  const [response] = await fetchCluster({ addresses: [address], tls });
-  const { cluster, clusterId, members, node, problems } = response!.status!;
-  if (members.length === 0) throw new CommandError(problems.join("; "), { code: "KHONSU_PEER_FAILED" });
+  const { cluster, members, node, ...rest } = await fetchIntroduction({ address, tls, secret });
   return {
-    clusterId,
+    ...rest,
     name: cluster,
-    members: seeds(
-      members.filter(({ state }) => state === "active"),
-      { node, address },
-    ),
-    freeNumber: Math.max(...members.map(({ node }) => node)) + 1,
+    members: seeds(members, { node, address }),
     ownHost: await ownHostTowards(address),
   };
 }

@@ -40,7 +40,7 @@ async function statusOf(path: string, headers: Headers, body?: string): Promise<
 
 async function replyOverSocket(name: string, headers: Headers): Promise<string> {
   using socket = await RawSocket.open(address, "/app/socket.v1", headers);
-  socket.send(`call 1 ${Date.now()}-${"a".repeat(16)} ${name}`);
+  socket.send(`ping 2\nping 3\ncall 1 ${Date.now()}-${"a".repeat(16)} ${name}`);
   return await socket.readUntil(/reply 1 .*}/);
 }
 

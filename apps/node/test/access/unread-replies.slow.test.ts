@@ -33,7 +33,7 @@ async function serve() {
 async function stalledSocket(address: string, headers: Record<string, string>, items: readonly string[]) {
   const socket = await RawSocket.open(address, SOCKET, headers);
   onTestFinished(() => socket[Symbol.dispose]());
-  socket.send(items.join("\n"));
+  socket.send(["ping 2", "ping 3", ...items].join("\n"));
   return socket;
 }
 

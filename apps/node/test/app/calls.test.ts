@@ -178,6 +178,21 @@ test.each(["", "token", "begin 1", "ping\n".repeat(30_000).trim()])(
   },
 );
 
+test.each(["ping", "ping 2"])("an old client, which begins with %s, is told to upgrade", async (hello) => {
+  const socket = new WebSocket(`ws://${cluster.addresses[0]}/app/socket.v1`);
+  const items: string[] = [];
+  socket.binaryType = "arraybuffer";
+  socket.onmessage = ({ data }) => items.push(...Buffer.from(data).toString().split("\n"));
+  socket.onopen = () =>
+    socket.send(`${hello}\ncall 1 ${Date.now()}-${"a".repeat(16)} book {}\nwatch 2 shows`);
+  await expect.poll(() => items.length, { timeout: 10_000 }).toBe(3);
+  socket.close();
+  expect(items.slice(1)).toEqual([
+    expect.stringMatching(/^reply 1 .*KHONSU_PROTOCOL_VERSION/),
+    expect.stringMatching(/^end 2 .*KHONSU_PROTOCOL_VERSION/),
+  ]);
+});
+
 test("AP-23 a client's mutations keep their order on each node, over overloads and lost connections", async () => {
   await connect(ADMIN).addShow({ name: "queue", left: 1000 });
   for (const [i, address] of cluster.addresses.entries()) {

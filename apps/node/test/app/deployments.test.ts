@@ -48,7 +48,7 @@ async function open(store: AppStore, first: Source = () => greeter) {
   };
 }
 
-test.each(["KHONSU_STORAGE_FORMAT", "KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"] as const)(
+test.each(["KHONSU_UNAVAILABLE", "KHONSU_IN_DOUBT"] as const)(
   "an app waits for a new cluster that fails with %s",
   async (code) => {
     await using db = await Khonsu.open();

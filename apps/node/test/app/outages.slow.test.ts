@@ -47,17 +47,6 @@ test("a stale subscription leaves the other one on its connection current", asyn
   expect(own.map(({ connected, data }) => connected && data)).toEqual([0, 1]);
 });
 
-test("a client of version 2 gets the end of a stale subscription, and no item that it does not know", async () => {
-  const socket = new WebSocket(`ws://${cluster.node(1).address}/app/socket.v1`);
-  const items: string[] = [];
-  socket.binaryType = "arraybuffer";
-  socket.onmessage = ({ data }) => items.push(...new TextDecoder().decode(data).split("\n"));
-  socket.onopen = () =>
-    socket.send(`ping 2\nwatch 1 shopCount \ncall 2 ${Date.now()}-${"a".repeat(16)} shopCount `);
-  await vi.waitFor(() => expect(items[1]).toMatch(/^end 1 .*KHONSU_UNAVAILABLE/), WAIT);
-  socket.close();
-});
-
 test("a query that gets no reply in time is not in doubt", async () => {
   using client = connect(3000);
   await expect(client.api.shopCount()).rejects.toMatchObject({ code: "KHONSU_UNAVAILABLE" });

@@ -62,6 +62,7 @@ async function openSocket() {
     socket.onopen = () => resolve(true);
     socket.onerror = () => resolve(false);
   });
+  if (isOpen) socket.send("ping 2\nping 3");
   const receives = (item: RegExp) =>
     eventually(() => expect(items).toContainEqual(expect.stringMatching(item)));
   return { socket, items, isOpen, receives };

@@ -63,10 +63,9 @@ const source = await embedded();
 await openShops(source, 140_000);
 const [rows, whole] = [await shopRows(source), await backupOf(source)];
 
-test("only a backup with partitions has format 3, and it counts each table and row once", async () => {
+test("a backup has format 3, and counts each table and row once", async () => {
   const store = await embedded();
   await store.transact((tx) => tx.defineTable("plain", rowType({ id: new Int32() }, { key: "id" })));
-  expect(formatOf(await backupOf(store))).toBe(2);
   await openShops(store);
   await store.transact((tx) => tx.write(JOBS, tableFromArrays({ id: [1] })));
   const path = newPath();

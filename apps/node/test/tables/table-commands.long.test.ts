@@ -214,7 +214,7 @@ describe.each(["directory", "node"])("in a %s", (kind) => {
     const rows = await must("get", "large");
     const backup = place(`${kind}.khonsu`);
     await must("backup", backup);
-    expect(readFileSync(backup).readUInt32LE(8)).toBe(2);
+    expect(readFileSync(backup).readUInt32LE(8)).toBe(3);
     await must("put", "large", lines, "--primary-key", "code");
     await must("put", "typed", lines, "--primary-key", "code");
     await must("delete", "lines");
@@ -261,17 +261,13 @@ test("the report of a node lists its largest tables", async () => {
   expect(tables![0]!.bytes).toBeGreaterThan(4e6);
 });
 
-test("a stored backup of format 2 is restored, and one without declared tables keeps format 1", async () => {
+test("a stored backup of format 2 is restored", async () => {
   const env = { KHONSU_DIR: place("stored") };
   await quickKhonsu({ env }, "restore", testPath("tables/format-2.khonsu"));
   expect((await quickKhonsu({ env }, "describe", "lines")).stdout).toContain(
     "code,utf8,true,,byCode unique (code)",
   );
   expect((await quickKhonsu({ env }, "get", "lines")).stdout).toBe(readFileSync(lines, "utf8"));
-  await quickKhonsu({ env }, "delete", "lines");
-  await quickKhonsu({ env }, "put", "plain", lines);
-  await quickKhonsu({ env }, "backup", place("plain.khonsu"));
-  expect(readFileSync(place("plain.khonsu")).readUInt32LE(8)).toBe(1);
 });
 
 test("a declaration that does not fit the file creates no store", async () => {

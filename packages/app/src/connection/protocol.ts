@@ -8,13 +8,10 @@ import { refusal } from "../reply.ts";
 /** The number is that of the protocol. No function can have this name. */
 export const SOCKET_PATH = "/app/socket.v1";
 
-/**
- * A client's first item, and the response of a node that knows version 2 of the items. To a node of an
- * earlier release it is an ordinary ping.
- */
+/** A client's first item, and the response of the node. */
 export const HELLO = "ping 2";
 export const HELLO_RESPONSE = "pong 2";
-/** Follows `HELLO`, and says that the client knows the items `stale` and `query`. It needs no response. */
+/** Follows `HELLO`, and gets no response. A node refuses a client that has not sent both. */
 export const HELLO_3 = "ping 3";
 
 /** The maximum length of a client's message with more than one item. */

@@ -16,14 +16,7 @@ import { ClusterError } from "../errors.ts";
 import { assertWellFormed, encode } from "../protobuf/fields.ts";
 import { checksumOf } from "../protobuf/frames.ts";
 import { encodeParts } from "../session/uploads/parts.ts";
-import {
-  digestAfter,
-  frameOf,
-  PARTITIONS_FORMAT,
-  preamble,
-  TABLES_FORMAT,
-  VALUE_BYTES_MAX,
-} from "./framing.ts";
+import { digestAfter, frameOf, preamble, VALUE_BYTES_MAX } from "./framing.ts";
 import { type Definition, type Entry, Frame } from "./gen/backup.ts";
 
 /** The progress of a backup or a restore. */
@@ -121,10 +114,7 @@ export async function* backupFrames(
   let pendingBytes = 0;
   let definitions: Definition[] = [];
   const tables = new Map(options.tables?.map(({ key, definition }) => [key, definition]));
-  const hasPartitions = [...tables].some(
-    ([key, definition]) => isPartitionKey(key) || definition?.partitioning,
-  );
-  yield tables.size === 0 ? preamble() : preamble(hasPartitions ? PARTITIONS_FORMAT : TABLES_FORMAT);
+  yield preamble();
   yield sealer.seal({ kind: "head", source, madeAtMs: Math.floor(madeAtMs) });
   const flush = () => {
     const frame = sealer.seal({ kind: "entries", entries: pending, definitions });

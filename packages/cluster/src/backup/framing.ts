@@ -12,10 +12,10 @@ import { ByteQueue } from "../protobuf/byte-queue.ts";
 import { FRAME_BYTES_MAX, FrameReader, HEADER_BYTES, seal } from "../protobuf/frames.ts";
 
 const MAGIC = new TextEncoder().encode("KHONSUBK");
-const FORMAT = 1;
+const FIRST_FORMAT = 1;
 /** Adds table definitions, and values that span several entries. */
 export const TABLES_FORMAT = 2;
-/** Adds the reserved keys of partitions, which an earlier release would restore to the wrong shards. */
+/** Adds the reserved keys of partitions. Every backup is written in this format. */
 export const PARTITIONS_FORMAT = 3;
 /** The maximum value size. A frame has at most `frameBytes` of other entries, plus the fields around them. */
 export const VALUE_BYTES_MAX = FRAME_BYTES_MAX - 2 ** 26;
@@ -34,10 +34,10 @@ export function digestAfter(digest: number, checksum: number): number {
 }
 
 /** The bytes before the first frame. */
-export function preamble(format = FORMAT): Uint8Array {
+export function preamble(): Uint8Array {
   const bytes = new Uint8Array(MAGIC.length + 4);
   bytes.set(MAGIC);
-  new DataView(bytes.buffer).setUint32(MAGIC.length, format, true);
+  new DataView(bytes.buffer).setUint32(MAGIC.length, PARTITIONS_FORMAT, true);
   return bytes;
 }
 
@@ -85,6 +85,6 @@ function formatIn(start: Uint8Array | undefined): number | undefined {
   if (start === undefined) return undefined;
   if (!MAGIC.every((byte, at) => start[at] === byte)) throw corrupt("it is not a Khonsu backup");
   const format = new DataView(start.buffer, start.byteOffset).getUint32(MAGIC.length, true);
-  if (format >= FORMAT && format <= PARTITIONS_FORMAT) return format;
+  if (format >= FIRST_FORMAT && format <= PARTITIONS_FORMAT) return format;
   throw corrupt(`its format is ${format}, and this version reads formats up to ${PARTITIONS_FORMAT}`);
 }

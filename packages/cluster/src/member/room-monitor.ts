@@ -49,7 +49,7 @@ export class RoomMonitor {
   #report(shortage: string | undefined): void {
     const { call, directory, self } = this.#options;
     for (const { node, state } of directory.state?.members.values() ?? []) {
-      // An earlier release rejects the request. A lost report is repeated, or the previous one expires.
+      // A lost report is repeated, or the previous one expires.
       if (node !== self && state !== "gone") call(node, { kind: "room", shortage }).catch(() => {});
     }
   }

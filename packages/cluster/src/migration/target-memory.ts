@@ -5,7 +5,7 @@ import { pause } from "../time/pause.ts";
 
 /**
  * How long and how often replicas without a response are asked, in milliseconds. Those of a new shard may not
- * be open yet, but a stopped node or an older release must not prevent the migration.
+ * be open yet, but a stopped node must not prevent the migration.
  */
 const [SILENT_MS, RETRY_MS] = [5000, 250];
 

@@ -46,8 +46,6 @@ export interface LogApplication {
    * does. It never decreases. A replay repeats that work, so these bytes bring the next checkpoint closer.
    */
   rebuiltBytes?(): number;
-  /** Whether releases up to 0.2.0 already refuse this state, so that they need not read the log either. */
-  excludesEarlierReleases?(): boolean;
   /**
    * Replaces the state with checkpoint data: the concatenated chunks of `save`. The commands that followed
    * that `save` are applied next.

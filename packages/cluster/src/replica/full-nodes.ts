@@ -54,7 +54,7 @@ export class FullNodes {
     else this.#reports.set(node, { shortage, until: this.#runtime.now() + REPORT_MS });
   }
 
-  /** What a node was last known to be short of. A node of an earlier release reports nothing. */
+  /** What a node was last known to be short of. */
   shortageOf(node: number): string | undefined {
     return node === this.#self ? this.#own : this.#reports.get(node)?.shortage;
   }

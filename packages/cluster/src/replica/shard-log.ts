@@ -12,7 +12,6 @@ import type { LogApplication } from "../ports/consensus.ts";
 import { NO_ITEMS } from "../protobuf/lists.ts";
 import type { Install } from "../shard/certify.ts";
 import type { Command } from "../shard/command.ts";
-import { VALUE_FILES_VERSION } from "../shard/feature-versions.ts";
 import { migrationOf } from "../shard/shard-migration.ts";
 import { type Applied, ShardStateMachine } from "../shard/state-machine.ts";
 import { rebuildingIndexes } from "../shard/tables/index-rebuild.ts";
@@ -287,10 +286,6 @@ export class ShardLog implements LogApplication {
 
   rebuiltBytes(): number {
     return this.#rebuiltBytes;
-  }
-
-  excludesEarlierReleases(): boolean {
-    return this.#machine.featureVersion >= VALUE_FILES_VERSION;
   }
 
   restore(checkpointData: Uint8Array): void {

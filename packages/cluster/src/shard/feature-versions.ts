@@ -51,9 +51,6 @@ export const SHORT_SCHEMA_VERSION = 6;
 /** Rows are completed also if the name of a column begins with a byte order mark. */
 export const MARKED_NAMES_VERSION = SHORT_SCHEMA_VERSION;
 
-/** A node that knows this version also reads format 4 of its acceptor log. */
-export const VALUE_FILES_VERSION = SHORT_SCHEMA_VERSION;
-
 /** The feature version from which rows with different columns can be one change of any table. */
 export const MIXED_ROWS_VERSION = 7;
 

@@ -26,11 +26,6 @@ export interface AcceptorLogOptions {
   /** Called with the duration of each synced write in milliseconds, for metrics. */
   readonly onSync?: ((milliseconds: number) => void) | undefined;
   /**
-   * Asked before each large record is written: whether it may go to a file beside LevelDB, which then does
-   * not rewrite it. The first such file gives the log format 4. Default: never, and so with `over`.
-   */
-  readonly usesValueFiles?: (() => boolean) | undefined;
-  /**
    * Whether groups can be recovered although the journal was cut, so that their remaining data can be saved.
    * Their replicas must not vote. Default: false.
    */
@@ -93,8 +88,7 @@ export class LevelAcceptorLog {
     try {
       await createIfEmpty(below);
       const journaled = location === undefined ? undefined : await withJournal(location, below);
-      const files =
-        journaled && new ValueFiles(location!, journaled, options.usesValueFiles ?? (() => false));
+      const files = journaled && new ValueFiles(location!, journaled);
       database = files ?? below;
       const totals = new Totals();
       const found = new FoundRecords(database);

@@ -1,7 +1,7 @@
 /**
- * Puts a write-ahead journal in front of the LevelDB of an acceptor log, for as long as the log is open
- * (AL-6). A vote then waits for one write into an existing file. LevelDB gets the batches of many votes as
- * one, with a sync, so that the journal never waits for a compaction to release its records.
+ * Puts a write-ahead journal in front of the LevelDB of an acceptor log (AL-6). A vote then waits for one
+ * write into an existing file. LevelDB gets the batches of many votes as one, with a sync, so that the
+ * journal never waits for a compaction to release its records.
  */
 import type { LevelDatabase } from "../database.ts";
 import { corrupt } from "../failures.ts";
@@ -15,18 +15,16 @@ import { WriteBatch } from "../write-batch.ts";
 import { CutGroups } from "./cut-groups.ts";
 import { ExtentFile, isCut } from "./extent-file.ts";
 
-/** LevelDB has the whole log. */
+/** A log without a journal: LevelDB has all of it. */
 export const LOG_FORMAT: Format = { format: "khonsu-acceptor-log", version: 2 };
-/** The journal may have votes that LevelDB lacks. A release without journal support rejects this version. */
-const JOURNALED_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 3 };
-/** Large values may be in files. The log keeps this version and its journal when it is closed. */
-const FILES_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 4 };
-export const LOG_FORMATS: readonly Format[] = [LOG_FORMAT, JOURNALED_LOG_FORMAT, FILES_LOG_FORMAT];
-
-export interface JournaledLog extends LevelDatabase {
-  /** Sets the version that allows files. No batch may be in progress. */
-  advanceFormat(): Promise<void>;
-}
+/** The journal may have votes that LevelDB lacks, and large values may be in files. */
+const JOURNALED_LOG_FORMAT: Format = { ...LOG_FORMAT, version: 4 };
+/** Version 3, which earlier releases wrote, is version 4 without files. */
+export const LOG_FORMATS: readonly Format[] = [
+  LOG_FORMAT,
+  { ...LOG_FORMAT, version: 3 },
+  JOURNALED_LOG_FORMAT,
+];
 
 const LIMITS: JournalLimits = { fileBytesMax: 2 ** 22, batchBytesMax: 2 ** 19, gatheredBytes: 2 ** 20 };
 const SYNCED = { sync: true };
@@ -36,7 +34,7 @@ export async function withJournal(
   location: string,
   database: LevelDatabase,
   limits = LIMITS,
-): Promise<JournaledLog | undefined> {
+): Promise<LevelDatabase | undefined> {
   const said = formatIn((await database.getMany([FORMAT_KEY]))[0]);
   const format = said && LOG_FORMATS.find((known) => isSame(known, said));
   if (format === undefined) return undefined;
@@ -60,13 +58,13 @@ export async function withJournal(
   try {
     extent = new ExtentFile(location);
     await extent.note(journaled.extent);
-    if (format === LOG_FORMAT) await mark(journaled, JOURNALED_LOG_FORMAT);
+    if (format !== JOURNALED_LOG_FORMAT) await mark(journaled);
   } catch (error) {
     await extent?.close();
     await journaled.withoutJournal();
     throw error;
   }
-  return untilClosed(journaled, extent, format === FILES_LOG_FORMAT ? format : LOG_FORMAT);
+  return untilClosed(journaled, extent);
 }
 
 /** AL-8: whether LevelDB has a later batch than the last one of the journal, which had that batch first. */
@@ -79,7 +77,7 @@ async function lagsLevelDb({ records }: JournalContents, database: LevelDatabase
 }
 
 /** The database whose `close` empties the journal. Nothing may enter the journal after that. */
-function untilClosed(journaled: JournaledDatabase, extent: ExtentFile, closedFormat: Format): JournaledLog {
+function untilClosed(journaled: JournaledDatabase, extent: ExtentFile): LevelDatabase {
   let last = Promise.resolve();
   let isClosed = false;
   const unlessClosed = (write: () => Promise<void>) => {
@@ -91,25 +89,21 @@ function untilClosed(journaled: JournaledDatabase, extent: ExtentFile, closedFor
     pristine: false,
     isJournaled: true,
     batch: (operations) => unlessClosed(() => journaled.batch(operations).then(noteExtent)),
-    advanceFormat: () =>
-      unlessClosed(async () => {
-        if (closedFormat !== FILES_LOG_FORMAT) await mark(journaled, FILES_LOG_FORMAT);
-        closedFormat = FILES_LOG_FORMAT;
-      }),
     getMany: (keys) => journaled.getMany(keys),
     iterator: (options) => journaled.iterator(options),
     close: async () => {
       isClosed = true;
-      // If the disk fails here, the log keeps its version and its journal, as after a crash.
-      await last.then(() => mark(journaled, closedFormat)).catch(() => {});
+      // If the disk fails here, the journal keeps its records, as after a crash.
+      await last.then(() => mark(journaled)).catch(() => {});
       await extent.close();
       await journaled.close();
     },
   };
 }
 
-function mark(database: JournaledDatabase, format: Format): Promise<void> {
+/** Empties the journal, and writes the format record. */
+function mark(database: JournaledDatabase): Promise<void> {
   const batch = new WriteBatch();
-  writeFormat(format, batch);
+  writeFormat(JOURNALED_LOG_FORMAT, batch);
   return database.writeDirectly(batch.operations);
 }

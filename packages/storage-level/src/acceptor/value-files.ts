@@ -9,7 +9,6 @@ import type { LevelDatabase } from "../database.ts";
 import { corrupt, levelCodeOf } from "../failures.ts";
 import { syncDirectory } from "../journal/durable-file.ts";
 import type { BatchOperation } from "../write-batch.ts";
-import type { JournaledLog } from "./log-journal.ts";
 
 /** A smaller value is durable sooner in the journal, with one sync. */
 const VALUE_BYTES_MIN = 2 ** 19;
@@ -28,18 +27,16 @@ type Put = Extract<BatchOperation, { readonly type: "put" }>;
 
 export class ValueFiles implements LevelDatabase {
   readonly #location: string;
-  readonly #database: JournaledLog;
-  readonly #isEnabled: () => boolean;
+  readonly #database: LevelDatabase;
   /** The name of the file of each key, by the key in hexadecimal. */
   readonly #files = new Map<string, string>();
   #nextNumber = 1;
+  #isClosed = false;
   #removal: Promise<void> = Promise.resolve();
 
-  /** @param isEnabled whether new values may go to files */
-  constructor(location: string, database: JournaledLog, isEnabled: () => boolean) {
+  constructor(location: string, database: LevelDatabase) {
     this.#location = location;
     this.#database = database;
-    this.#isEnabled = isEnabled;
   }
 
   /**
@@ -88,6 +85,7 @@ export class ValueFiles implements LevelDatabase {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#removal;
     await this.#database.close();
   }
@@ -96,8 +94,7 @@ export class ValueFiles implements LevelDatabase {
     return (
       operation.type === "put" &&
       operation.value.byteLength >= VALUE_BYTES_MIN &&
-      operation.key.byteLength <= KEY_BYTES_MAX &&
-      this.#isEnabled()
+      operation.key.byteLength <= KEY_BYTES_MAX
     );
   }
 
@@ -122,7 +119,8 @@ export class ValueFiles implements LevelDatabase {
   async #writeFiles(puts: readonly Put[]): Promise<ReadonlyMap<BatchOperation, number>> {
     const numbers = new Map(puts.map((put) => [put, this.#nextNumber++]));
     if (puts.length === 0) return numbers;
-    await this.#database.advanceFormat();
+    // Another process may have opened the directory since.
+    if (this.#isClosed) throw new Error("The log is closed");
     const nameFor = (put: Put) => nameOf(hex(put.key), numbers.get(put)!);
     const write = (put: Put) =>
       writeFile(join(this.#location, nameFor(put)), put.value, { flag: "wx", flush: true, mode: 0o600 });

@@ -1,6 +1,7 @@
 /**
- * Journal records of version 1: checksum, length and sequence number, the operations, and padding. It is
- * written for as long as an earlier release can read the rest of the database.
+ * Journal records of version 1: checksum, length and sequence number, the operations, and padding. An
+ * acceptor log has these records, since their numbers reveal a cut file (AL-8). A store has them only up to
+ * the batch that gives it its current format.
  */
 import { crc32 } from "node:zlib";
 import type { BatchOperation } from "../write-batch.ts";

@@ -7,12 +7,13 @@ import { isKhonsuError, KhonsuError } from "@khonsu/core";
 import { ClassicLevel } from "classic-level";
 import type { LevelDatabase } from "../database.ts";
 import { causeOf, corrupt, failed, levelCodeOf, readFailure } from "../failures.ts";
-import { formatIn, isSame, needsJournal, readableFormats } from "../format.ts";
+import { formatIn, isSame } from "../format.ts";
 import { makeDirectory } from "../journal/durable-file.ts";
 import type { JournalLimits } from "../journal/journal.ts";
 import { JournaledDatabase } from "../journal/journaled-database.ts";
 import { type JournalContents, readJournal } from "../journal/read-journal.ts";
 import { FORMAT_KEY } from "../key-codec.ts";
+import { needsJournal, readableFormats } from "../migrations/store-formats.ts";
 import { checkFiles, type JournalState } from "./files.ts";
 import { flush, type OpenLevel, plain } from "./leveldb.ts";
 

@@ -8,9 +8,10 @@ import { howMany } from "@khonsu/properties/how-many";
 import { storageSuite } from "@khonsu/testkit/storage-suite";
 import type { Page } from "puppeteer-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { formatFor, formatIn, writeFormat } from "../../src/format.ts";
+import { formatIn, writeFormat } from "../../src/format.ts";
 import { LevelStorage } from "../../src/index.ts";
 import { FORMAT_KEY } from "../../src/key-codec.ts";
+import { readableFormats } from "../../src/migrations/store-formats.ts";
 import { openDatabase } from "../../src/node/open-database.ts";
 import { WriteBatch } from "../../src/write-batch.ts";
 import { unpacked, WRITTEN } from "../earlier-stores.ts";
@@ -53,7 +54,7 @@ async function tabWithStored(location: string): Promise<Page> {
   // Opening has replayed the journal. A browser has none, and says so in its format record.
   const { version } = formatIn((await database.getMany([FORMAT_KEY]))[0])!;
   const batch = new WriteBatch();
-  writeFormat(formatFor(version, false), batch);
+  writeFormat(readableFormats(false).findLast((format) => format.version <= version)!, batch);
   await database.batch(batch.operations, { sync: false });
   const records: [string, string][] = [];
   for await (const [key, value] of database.iterator({}))

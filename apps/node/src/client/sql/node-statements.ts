@@ -20,7 +20,7 @@ const REFUSALS: readonly unknown[] = [7, 12, 16];
 /**
  * Runs a statement as a transaction of its own.
  *
- * @returns undefined if no node has run it, so that the caller can. An older node does not know the action.
+ * @returns undefined if no node has run it, so that the caller can.
  * @throws CommandError
  */
 export async function runOnNode(

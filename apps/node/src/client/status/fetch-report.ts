@@ -1,13 +1,5 @@
 import type { ClusterReport } from "../../report/cluster-report.ts";
-import { makeReport } from "../../report/make-report.ts";
-import { digestOf } from "../../report/node-digest.ts";
-import {
-  fetchFrom,
-  firstGood,
-  refusalOf,
-  type StatusConnection,
-  type StatusResponse,
-} from "./fetch-status.ts";
+import { firstGood, refusalOf, type StatusConnection } from "./fetch-status.ts";
 import { send } from "./send.ts";
 
 /**
@@ -26,21 +18,6 @@ export function fetchReport(connection: StatusConnection): Promise<ClusterReport
 
 async function reportOf(address: string, connection: StatusConnection): Promise<ClusterReport> {
   const { status, text } = await send(address, { method: "GET", path: "/cluster.json" }, connection);
-  if (status !== 200 && status !== 404) throw refusalOf(status);
-  const report = status === 200 ? (JSON.parse(text) as ClusterReport) : undefined;
-  const isWhole = report?.format === 1 && report.nodes.every(({ standing }) => standing !== "older");
-  return isWhole ? report : reportFrom(await fetchFrom(address, connection));
-}
-
-/** @param responses the first one must have a status */
-export function reportFrom(responses: readonly StatusResponse[]): ClusterReport {
-  const own = responses[0]!.status!;
-  return makeReport(
-    own,
-    own.members.map(({ address, node }) => {
-      const response = responses.find((each) => each.status?.node === node || each.address === address);
-      const { problem, status } = response ?? {};
-      return { node, problem, digest: status === undefined ? undefined : digestOf(status, []) };
-    }),
-  );
+  if (status !== 200) throw refusalOf(status);
+  return JSON.parse(text) as ClusterReport;
 }

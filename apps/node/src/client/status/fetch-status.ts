@@ -76,10 +76,7 @@ export function newestOf(responses: readonly StatusResponse[]): NodeStatus {
 /**
  * Queries one node, then all members that it knows. @throws Error that explains why the node has no status
  */
-export async function fetchFrom(
-  address: string,
-  connection: NodeConnection,
-): Promise<readonly StatusResponse[]> {
+async function fetchFrom(address: string, connection: NodeConnection): Promise<readonly StatusResponse[]> {
   const { problem, status } = await fetchStatus(address, connection);
   if (status === undefined) throw new Error(problem);
   return withOthers(address, status, connection);

@@ -74,11 +74,8 @@ export class PaxosGroups implements NodeConsensus {
 
   async start(): Promise<void> {
     const { directory, onCut, onSync } = this.#options;
-    // Files would prevent a downgrade of this node, so they wait until one of its shards does that too.
-    const usesValueFiles = () =>
-      [...this.#groups.values()].some(({ application }) => application.excludesEarlierReleases?.());
     const readsCutGroups = onCut !== undefined;
-    this.#disk = await LevelAcceptorLog.open(directory, { onSync, readsCutGroups, usesValueFiles });
+    this.#disk = await LevelAcceptorLog.open(directory, { onSync, readsCutGroups });
   }
 
   readonly open = async (

@@ -15,7 +15,6 @@ const NODE_STATES = {
   ready: ["good", "ready"],
   "not ready": ["warn", "not ready"],
   silent: ["bad", "unreachable"],
-  older: ["none", "older release"],
 };
 
 /**

@@ -6,9 +6,9 @@
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
 import { columnsWithLostTypes, typeText } from "@khonsu/core/internal";
 import { bufferLayoutOf, ownSchema } from "@khonsu/core/values";
-import { decodeSchema, encodeSchema } from "./arrow-messages.ts";
-import { corrupt, quoted } from "./failures.ts";
-import type { SchemaMessages } from "./schema-table.ts";
+import { decodeSchema, encodeSchema } from "../arrow-messages.ts";
+import { corrupt, quoted } from "../failures.ts";
+import type { SchemaMessages } from "../schema-table.ts";
 
 const lostColumns = new WeakMap<Uint8Array, readonly number[]>();
 
