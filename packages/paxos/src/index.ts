@@ -14,12 +14,7 @@ export type { Ballot } from "./ballot.ts";
 export type { Checkpoint } from "./checkpoint/checkpoint.ts";
 export { Driver, type DriverOptions } from "./driver/driver.ts";
 export type { DriverClock, DriverTransport, StateMachine } from "./driver/interfaces.ts";
-export {
-  bootstrapConfiguration,
-  LogAdmin,
-  type LogMembership,
-  type LogReplica,
-} from "./driver/log-admin.ts";
+export { LogAdmin, type LogMembership, type LogReplica } from "./driver/log-admin.ts";
 export {
   ReplicatedLog,
   type ReplicatedLogOptions,

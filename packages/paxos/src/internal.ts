@@ -7,4 +7,3 @@ export { withoutCommand } from "./log/omitted-command.ts";
 export { slot } from "./log/slot.ts";
 export type { MessageKind, MessageOf } from "./message.ts";
 export { formatReplica } from "./replica-id.ts";
-export { ballotOf, checkpointDataAt, commandAt, randomStream } from "./testing/record-stream.ts";

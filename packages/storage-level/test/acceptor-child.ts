@@ -7,7 +7,7 @@
 import { writeSync } from "node:fs";
 import type { AcceptorStorage, DurableRecord, Recovered, Slot, WriteId } from "@khonsu/paxos";
 import { replicaId } from "@khonsu/paxos";
-import { ballotOf, checkpointDataAt, commandAt } from "@khonsu/paxos/internal";
+import { ballotOf, checkpointDataAt, commandAt } from "../../paxos/src/testing/record-stream.ts";
 import { LevelAcceptorLog } from "../src/acceptor/index.ts";
 
 export const GROUPS = 4;

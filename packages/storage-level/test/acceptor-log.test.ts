@@ -4,8 +4,14 @@
  */
 import type { DurableRecord, Slot, WriteId } from "@khonsu/paxos";
 import { recover, replicaId } from "@khonsu/paxos";
-import { ballotOf, checkpointDataAt, commandAt, randomStream, withoutCommand } from "@khonsu/paxos/internal";
+import { withoutCommand } from "@khonsu/paxos/internal";
 import { expect, test, vi } from "vitest";
+import {
+  ballotOf,
+  checkpointDataAt,
+  commandAt,
+  randomStream,
+} from "../../paxos/src/testing/record-stream.ts";
 import { type BatchOperation, LevelAcceptorLog, type LevelDatabase } from "../src/acceptor/index.ts";
 import { LOG_TAG, rangeOf } from "../src/acceptor/log-keys.ts";
 import { LevelStorage } from "../src/index.ts";

@@ -1,8 +1,8 @@
 /** Tests that log records are decoded as they were encoded, and that a damaged header is rejected (AL-2). */
 import type { DurableRecord, Entry } from "@khonsu/paxos";
-import { randomStream } from "@khonsu/paxos/internal";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { randomStream } from "../../../paxos/src/testing/record-stream.ts";
 import { enveloped, open } from "./envelope.ts";
 import { packRecords, unpackRecords } from "./record-codec.ts";
 

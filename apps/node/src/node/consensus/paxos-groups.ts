@@ -6,7 +6,6 @@
 import type { Consensus, LogApplication, ReplicaStart } from "@khonsu/cluster";
 import type { Runtime } from "@khonsu/core";
 import {
-  bootstrapConfiguration,
   type Envelope,
   nodeOf,
   type PaxosError,
@@ -15,6 +14,7 @@ import {
   ReplicatedLog,
   replicaId,
 } from "@khonsu/paxos";
+import { bootstrapConfiguration } from "@khonsu/paxos/internal";
 import { LevelAcceptorLog } from "@khonsu/storage-level/acceptor-log";
 import { decodeEnvelope } from "@khonsu/transport-connect";
 import { EnvelopeEncoder } from "@khonsu/transport-connect/internal";
