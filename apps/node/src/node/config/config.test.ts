@@ -234,6 +234,17 @@ test.each([
   expect(() => resolveConfig(input as never)).toThrow(words);
 });
 
+test.each(["KHONSU_TLS_CLIENT_AUTHORITY", "KHONSU_CONSENSUS_TLS_AUTHORITY"])(
+  "the unknown variable %s is refused, so that no node runs without its CA",
+  async (variable) => {
+    const environment = { KHONSU_TLS_SERVICE_HOST: "10.0.0.1", [variable]: "ca.pem" };
+    await expect(loadConfig({ environment })).rejects.toMatchObject({
+      code: "KHONSU_CONFIG_INVALID",
+      message: expect.stringMatching(`^Cannot use ${variable}: .*KHONSU_TLS_CLIENT_CA`),
+    });
+  },
+);
+
 test("a misspelt variable is reported with the correct name, and other programs' variables are ignored", () => {
   const nearestTo = (variable: string, value = "1") =>
     misspeltVariables({ [variable]: value }, ["KHONSU_ADDRESS", "KHONSU_TIMEOUT"])[0]?.nearest;

@@ -5,7 +5,7 @@
 
 import { createLogger } from "../logger.ts";
 import { nearest } from "./nearest.ts";
-import { VARIABLES } from "./overrides.ts";
+import { isOfKubernetes, VARIABLES } from "./overrides.ts";
 import type { NodeConfig } from "./schema.ts";
 
 export interface Misspelt {
@@ -16,10 +16,6 @@ export interface Misspelt {
 const PREFIX = "KHONSU_";
 /** Tests and tools of the repository read these variables. */
 const INTERNAL: ReadonlySet<string> = new Set(["KHONSU_CHROMIUM", "KHONSU_REWRITE", "KHONSU_SEED"]);
-/** Kubernetes sets these variables in every container for a service whose name begins with "khonsu". */
-const OF_KUBERNETES =
-  /_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$/;
-const LINK = /^(tcp|udp|sctp):\/\//;
 
 /** @param others the names of additional valid variables, such as those that commands read */
 export function misspeltVariables(
@@ -34,11 +30,6 @@ export function misspeltVariables(
     const found = nearest(variable.slice(PREFIX.length), names);
     return found === undefined ? [] : [{ variable, nearest: PREFIX + found }];
   });
-}
-
-/** `KHONSU_PORT` may come from Kubernetes or be a misspelt setting. Its value shows which. */
-function isOfKubernetes(variable: string, value: string): boolean {
-  return OF_KUBERNETES.test(variable) && (variable !== "KHONSU_PORT" || LINK.test(value));
 }
 
 /** @param others the names of additional valid variables */

@@ -19,8 +19,30 @@ export const VARIABLES: ReadonlyMap<string, string> = new Map(
   [...SETTINGS.keys()].map((path) => [variableOf(path), path]),
 );
 
-/** The settings of `environment`, as "path=value". Other variables are ignored. */
+/** Kubernetes sets these variables in every container for a service whose name begins with "khonsu". */
+const OF_KUBERNETES =
+  /_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$/;
+const LINK = /^(tcp|udp|sctp):\/\//;
+const OF_TLS = /^KHONSU_(CONSENSUS_)?TLS_/;
+
+/** `KHONSU_PORT` may come from Kubernetes or be a misspelt setting. Its value shows which. */
+export function isOfKubernetes(variable: string, value: string): boolean {
+  return OF_KUBERNETES.test(variable) && (variable !== "KHONSU_PORT" || LINK.test(value));
+}
+
+/**
+ * The settings of `environment`, as "path=value". Other variables are ignored, since they may be another
+ * program's.
+ *
+ * @throws NodeError `KHONSU_CONFIG_INVALID` for an unknown setting of TLS. Without the intended one, the
+ *   node might check no certificates.
+ */
 export function settingsIn(environment: Readonly<Record<string, string | undefined>>): string[] {
+  for (const [variable, value = ""] of Object.entries(environment)) {
+    if (!OF_TLS.test(variable) || VARIABLES.has(variable) || isOfKubernetes(variable, value)) continue;
+    const known = [...VARIABLES.keys()].filter((name) => OF_TLS.test(name)).join(", ");
+    throw new NodeError("KHONSU_CONFIG_INVALID", `Cannot use ${variable}: the variables of TLS are ${known}`);
+  }
   return [...VARIABLES].flatMap(([variable, path]) => {
     const text = environment[variable];
     return text === undefined ? [] : [`${path}=${text}`];
