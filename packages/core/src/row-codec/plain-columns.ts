@@ -22,7 +22,10 @@ export function columnsOf(schema: Schema, rows: readonly StoredRow[]): Data[] {
   });
 }
 
-/** The key of a plain value: the one that `keyReader` reads once the value is stored in its column. */
+/**
+ * The key of a plain value: the one that `keyReader` reads once the value is stored in its column. Null for a
+ * null, and for a value that the column cannot hold.
+ */
 export type PlainKeyReader = (value: unknown) => KeyValue | null;
 
 const keyReadersOf = memoize((_: Schema): PlainKeyReader[] => []);
@@ -36,10 +39,10 @@ export function plainKeyReader(schema: Schema, column: number): PlainKeyReader {
 
 function makeKeyReader(schema: Schema, column: number): PlainKeyReader {
   const field = schema.fields[column]!;
-  const { toCell } = cellValuesOf(field.clone({ nullable: true }));
+  const { toCell } = cellValuesOf(field).present;
   const { toKey } = cellTypeOf(field.type);
   return (value) => {
-    const cell = toCell(value);
+    const cell = toCell(value) ?? null;
     return cell === null || toKey === undefined ? (cell as KeyValue | null) : toKey(cell);
   };
 }
