@@ -86,7 +86,7 @@ const read = (bytes: Uint8Array, options: FilesOptions = {}) => table(file("a.pa
 test.each<[string, Buffer, string, unknown[]]>([
   ["INT96 times up to 2262", INT96_NEAR, "t: timestamp[ns]", ["2020-01-01T00:00:00"]],
   ["later INT96 times", INT96_FAR, "t: timestamp[us]", ["2026-03-01T00:00:00", "9999-12-31T00:00:00"]],
-  ["intervals with months", INTERVAL, "term: interval<month_day_nano> not null", ["P14M3DT1.5S"]],
+  ["intervals with months", INTERVAL, "term: month_day_nano_interval not null", ["P14M3DT1.5S"]],
   ["a category of booleans", BOOL_CATEGORY, "paid: bool", [true, false]],
   ["pages with checksums", CHECKSUMS, "n: int64", [1_111_111, 2_222_222]],
   [

@@ -20,7 +20,9 @@ test("a client writes through one node, and reads through another after its node
     await client.transact((tx) => {
       for (let i = 0; i < 8; i++) tx.write(`key-${i}`, batch(i));
     });
-    expect(cluster.node(1).status().transactions.committed).toBe(1);
+    // The client may already follow the node's hints to a leader.
+    const committed = [1, 2, 3].map((node) => cluster.node(node).status().transactions.committed);
+    expect(committed.toSorted()).toEqual([0, 0, 1]);
     await cluster.stop(1);
     expect(await client.transact(async (tx) => valueIn(await tx.read("key-5")))).toBe(5);
     await (await cluster.start(1)).ready();
