@@ -12,7 +12,10 @@ import { ClusterNode } from "./cluster-node.ts";
 const IDENTITIES = { kind: "identities", keys: ["a"] } as const;
 
 /** Node 1 follows shard 0, whose log decides at once while it has a majority. Only node 2 has shard 1. */
-async function openNode(ofOther: (request: ShardRequest) => ShardResponse, hasMajority = () => true) {
+async function openNode(
+  ofOther: (request: ShardRequest) => ShardResponse | Promise<ShardResponse>,
+  hasMajority = () => true,
+) {
   const placement: Placement = {
     shardCount: 2,
     shardOf: () => 1,
@@ -67,6 +70,17 @@ test("a node of 0.4.0 prevents the switch, and is reported once", async () => {
   expect(onProblem.mock.calls).toMatchObject([[0, { code: "KHONSU_PROTOCOL_VERSION" }]]);
 });
 
+test("a node of 0.4.0 prevents the switch also when its response is late", async () => {
+  let isLate = false;
+  const { node, versionOfShard } = await openNode(() =>
+    isLate ? new Promise(() => {}) : reporting(SERVING_VERSION - 1),
+  );
+  expect(await node.serve(0, IDENTITIES)).toMatchObject({ kind: "unavailable" });
+  isLate = true;
+  expect(await node.serve(0, IDENTITIES)).toMatchObject({ kind: "unavailable" });
+  expect(versionOfShard()).toBe(MERGE_VERSION);
+});
+
 test("a shard that has only replicas of 0.5.0 is told to switch", async () => {
   const { node } = await openNode((request) =>
     reporting(request.kind === "featureVersion" && request.isOfNode ? SERVING_VERSION : atLeastOf(request)),
@@ -87,4 +101,33 @@ test("a client sends no write to a shard that stays below the switch", async () 
   const writing = session.transact((tx) => tx.write("a", tableFromArrays({ n: [1] })));
   await expect(writing).rejects.toMatchObject({ code: "KHONSU_PROTOCOL_VERSION" });
   expect(coordinator.commit).not.toHaveBeenCalled();
+});
+
+test("a commit has a shard switch in which it has only read", async () => {
+  const { node } = await openNode(() => reporting(SERVING_VERSION));
+  const placement: Placement = {
+    ...node.router.placement,
+    shardCount: 2,
+    shardOf: (key) => (key === "read" ? 0 : 1),
+    shardsOf: () => [0, 1],
+    replicasOf: () => [1],
+  };
+  const asked: number[] = [];
+  const ask = async (shard: number, request: ShardRequest) => {
+    if (request.kind !== "featureVersion") return node.serve(0, request);
+    asked.push(shard);
+    return reporting(SERVING_VERSION);
+  };
+  const coordinator = { commit: vi.fn().mockRejectedValue(new Error("no commit")), recover: vi.fn() };
+  const session = new ClusterSession({
+    shards: { placement, ask },
+    coordinator,
+    clock: node.clock,
+    runtime: systemRuntime,
+  });
+  const tx = session.begin();
+  await tx.read("read");
+  tx.write("written", tableFromArrays({ n: [1] }));
+  await expect(tx.commit()).rejects.toThrow();
+  expect(asked.toSorted()).toEqual([0, 1]);
 });

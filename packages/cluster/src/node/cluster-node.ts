@@ -106,6 +106,8 @@ export class ClusterNode {
   readonly #retention: Retention;
   readonly #memory: MemoryBudget | undefined;
   readonly #hosted = new Map<number, Hosted>();
+  /** The nodes whose last response named a feature version below `SERVING_VERSION`. */
+  readonly #oldNodes = new Set<number>();
   #cancelRecovery: () => void = () => {};
   #cancelPurge: () => void = () => {};
   #cancelThresholds: () => void = () => {};
@@ -285,7 +287,8 @@ export class ClusterNode {
 
   /**
    * TX-38: the highest feature version that all members confirm. One that does not respond counts with
-   * `SERVING_VERSION`, since it can only return with a release that knows it.
+   * `SERVING_VERSION`, since it can only return with a release that knows it. That does not hold for one
+   * that has confirmed a lower version and is merely late, since it is still running.
    *
    * @throws ClusterError `KHONSU_PROTOCOL_VERSION` if a member confirms a lower version
    */
@@ -298,14 +301,12 @@ export class ClusterNode {
     nodes.delete(self);
     const versions = Array.from(nodes, async (node) => {
       const asking = transport.ask(node, shard, { kind: "featureVersion", isOfNode: true });
-      const response = await within(
-        runtime,
-        CONSENT_MS,
-        asking.catch(() => undefined),
-        () => undefined,
-      );
+      const down = (): undefined => void this.#oldNodes.delete(node);
+      const response = await within(runtime, CONSENT_MS, asking.catch(down), () => undefined);
       const version = response?.kind === "featureVersion" ? response.version : SERVING_VERSION;
-      if (version < SERVING_VERSION) throw tooOld(node);
+      if (version < SERVING_VERSION) this.#oldNodes.add(node);
+      else if (response !== undefined) this.#oldNodes.delete(node);
+      if (this.#oldNodes.has(node)) throw tooOld(node);
       return version;
     });
     return Math.min(this.#featureVersion, ...(await Promise.all(versions)));

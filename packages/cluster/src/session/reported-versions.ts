@@ -26,8 +26,8 @@ export function declaresKeys(shards: ShardAccess, shard: number): boolean {
 }
 
 /**
- * Asks a shard to raise its version, and to report it. Call it before writing to the shard. Only a client's
- * first writes wait for the response, since a node that is down for its upgrade delays it.
+ * Asks a shard to raise its version, and to report it. Call it before a commit in the shard. Only a
+ * client's first commits wait for the response, since a node that is down for its upgrade delays it.
  *
  * @returns the request, if the caller has to wait for it. It may bring a newer key map in place of a version.
  * @throws ClusterError `KHONSU_UNAVAILABLE`, `KHONSU_PROTOCOL_VERSION`

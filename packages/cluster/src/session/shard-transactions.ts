@@ -57,7 +57,8 @@ export async function shardTransactions(attempt: CommitAttempt): Promise<Map<num
     tx.snapshot ?? (tx.isolation === "read-committed" && tx.reads.requests > 0 ? tx.observed : proposed);
   const writesByShard = new Map<number, Write[]>();
   for (const [shard, intents] of byShard) {
-    const learning = intents.length > 0 ? learnVersion(tx.host, shard) : undefined;
+    // A shard of 0.5.0 needs `SERVING_VERSION` also for a part that has only reads.
+    const learning = learnVersion(tx.host, shard);
     if (learning !== undefined) await tx.waitFor(shard, learning);
     const made = intents.map((intent) => {
       const write = toWrite(attempt, intent, shard);
