@@ -4,7 +4,7 @@ import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
-import type { ShardRequest, ShardResponse } from "../ports/messages.ts";
+import type { ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
 import { MERGE_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
 import { ClusterNode } from "./cluster-node.ts";
@@ -114,7 +114,7 @@ test("a commit has a shard switch in which it has only read", async () => {
   };
   const asked: number[] = [];
   const ask = async (shard: number, request: ShardRequest) => {
-    if (request.kind !== "featureVersion") return node.serve(0, request);
+    if (request.kind !== "featureVersion") return (await node.serve(0, request)) as ServedResponse;
     asked.push(shard);
     return reporting(SERVING_VERSION);
   };
