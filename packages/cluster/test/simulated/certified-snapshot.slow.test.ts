@@ -102,6 +102,9 @@ test("a slow reader of four busy ranges in each shard ends with its second attem
     // To shorten the simulation, the writers rest while that makes no difference to the reader.
     let [idleUntil, isOver] = [0, false];
     const keys = prefixes.flatMap((prefix) => [0, 1].map((shard) => keyIn(cluster, shard, prefix)));
+    // A node's first commit in a shard waits for its feature version, which would shift the schedule below.
+    const warming = cluster.node(1).session();
+    await runtime.settle(warming.transact((tx) => keys.map((key) => tx.write(key, rows))));
     const writers = keys.map(async (key) => {
       const session = cluster.node(2).session();
       while (!isOver) {
