@@ -56,7 +56,8 @@ export async function openStoppedNode(options: StoppedNodeOptions): Promise<Stop
     transport: { ask: stopped },
     openConsensus: async (group, application, how) => {
       await replay(group, withoutPauses(application), how);
-      // TX-38: no entry follows, so this copy in memory can switch without the other replicas.
+      // A shard serves reads only from `SERVING_VERSION` on. No further entry reaches this copy in memory, so
+      // it can switch to that version without the other replicas (TX-38).
       application.apply(0, encodeCommand({ kind: "featureVersion", version: SERVING_VERSION }));
       return STOPPED;
     },

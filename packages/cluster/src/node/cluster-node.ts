@@ -274,7 +274,10 @@ export class ClusterNode {
     this.#startServing(hosted);
   }
 
-  /** TX-38. If it fails, the next search for unfinished transactions tries again. */
+  /**
+   * Has a replica propose the switch to `SERVING_VERSION`, below which it serves nothing (TX-38). If the
+   * switch fails, the node's next search for unfinished transactions calls this again.
+   */
   #startServing(hosted: Hosted): void {
     const { replica } = hosted;
     if (replica.isServing) return;

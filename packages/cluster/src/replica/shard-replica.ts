@@ -66,7 +66,7 @@ export interface ShardReplicaOptions {
   readonly clock: HybridClock;
   /** Queries the home shard of a transaction, on whichever node leads it. */
   readonly callHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
-  /** As in `FeatureSwitchOptions`. */
+  /** The highest feature version that all members confirm, and so the highest that the shard may take. */
   readonly commonVersion?: () => Promise<number>;
   readonly timeouts: SessionTimeouts;
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
@@ -228,7 +228,7 @@ export class ShardReplica {
   async serve(request: ShardRequest): Promise<ShardResponse> {
     try {
       if (!this.isServing) {
-        // TX-46: a rescue waits for a replica that gives this reason.
+        // A rescue recognizes this error, and waits for the replay instead of giving up (TX-46).
         if (request.kind === "reach" && this.consensus.status().isReplaying) throw new Error(REPLAYING);
         await this.startServing();
       }

@@ -22,6 +22,7 @@ import {
 } from "@khonsu/core/tables";
 import { fromChunks, hasDictionaries, keyColumnIndex, keysIn, withUsedValues } from "@khonsu/core/values";
 import { Rows } from "./rows.ts";
+import { keyColumnOf } from "./rows-by-key.ts";
 import {
   appendRows,
   chunksOf,
@@ -39,8 +40,7 @@ export function definitionOf(value: StoredValue | undefined): TableDefinition | 
 
 /** @internal */
 export function metadataOf(value: StoredValue | undefined): TableMetadata | undefined {
-  const keyColumn = value instanceof Rows ? value.keyColumn : undefined;
-  return value && { schema: value.schema, definition: definitionOf(value), keyColumn };
+  return value && { schema: value.schema, definition: definitionOf(value), keyColumn: keyColumnOf(value) };
 }
 
 /**
