@@ -66,6 +66,10 @@ export class DirectoryPlacement implements Placement {
     return state === undefined ? [] : activeMembers(state).map(({ node }) => node);
   }
 
+  catchUp(): Promise<void> {
+    return this.#directory.catchUp();
+  }
+
   removed(shard: number): RemovedShard | undefined {
     return this.#directory.state?.migrations?.removed.find((each) => each.shard === shard);
   }

@@ -155,6 +155,19 @@ export class Directory {
     return (await this.#consensus.propose(encoded)) as DirectoryOutcome | undefined;
   }
 
+  /**
+   * Learns the changes that were made before the call. The state of a node that has just started is an old
+   * one, since it grows with each entry that the node replays. Rejects if the changes cannot be learned.
+   */
+  async catchUp(): Promise<void> {
+    if (this.#consensus !== undefined) return this.#consensus.readBarrier();
+    const keepers = this.keepers();
+    if (keepers.length === 0 || keepers.includes(this.#options.self))
+      throw unavailable(new Error("its log is not open yet"));
+    // One of them leads, and so has applied every change that was acknowledged.
+    await Promise.all(keepers.map((node) => this.#fetchFrom(node)));
+  }
+
   /** The nodes that host the directory, as far as this node knows. */
   keepers(): readonly number[] {
     return this.#state?.groups.get(DIRECTORY_GROUP)?.replicas.map(({ node }) => node) ?? [];
@@ -186,12 +199,13 @@ export class Directory {
     const candidates = (runtime.random() < 0.5 ? this.keepers() : all).filter((node) => node !== self);
     const node = candidates[Math.floor(runtime.random() * candidates.length)];
     if (node === undefined) return;
-    try {
-      const response = await this.#call(node, { kind: "fetch", after: state.version });
-      if (response.kind === "state") this.learn(response.state);
-    } catch {
-      // The next round polls another node.
-    }
+    // If it fails, the next round polls another node.
+    await this.#fetchFrom(node).catch(() => {});
+  }
+
+  async #fetchFrom(node: number): Promise<void> {
+    const response = await this.#call(node, { kind: "fetch", after: this.#state!.version });
+    if (response.kind === "state") this.learn(response.state);
   }
 }
 

@@ -1,4 +1,4 @@
-/** TX-38: how a node brings shards to the version at which they serve, beside nodes of other releases. */
+/** A node raises the feature versions of its shards only as far as the other nodes can follow (TX-38). */
 import { systemRuntime } from "@khonsu/core";
 import { tableFromArrays } from "apache-arrow";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -6,21 +6,23 @@ import { ClusterError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ServedResponse, ShardRequest, ShardResponse } from "../ports/messages.ts";
 import { ClusterSession } from "../session/cluster-session.ts";
-import { MERGE_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
+import { LATEST_VERSION, MERGE_VERSION, SERVING_VERSION } from "../shard/feature-versions.ts";
 import { ClusterNode } from "./cluster-node.ts";
 
 const IDENTITIES = { kind: "identities", keys: ["a"] } as const;
 
 /** Node 1 follows shard 0, whose log decides at once while it has a majority. Only node 2 has shard 1. */
 async function openNode(
-  ofOther: (request: ShardRequest) => ShardResponse | Promise<ShardResponse>,
+  ofOther: (request: ShardRequest, node: number) => ShardResponse | Promise<ShardResponse>,
   hasMajority = () => true,
+  membership: Pick<Placement, "members" | "catchUp"> = {},
 ) {
   const placement: Placement = {
     shardCount: 2,
     shardOf: () => 1,
     shardsOf: () => [0, 1],
     replicasOf: (shard) => (shard === 0 ? [1, 2] : [2]),
+    ...membership,
   };
   const onProblem = vi.fn();
   const readBarrier = async () => {
@@ -32,7 +34,7 @@ async function openNode(
     runtime: systemRuntime,
     wallClock: Date.now,
     onProblem,
-    transport: { ask: async (_node, _shard, request) => ofOther(request) },
+    transport: { ask: async (node, _shard, request) => ofOther(request, node) },
     openConsensus: async (_, log) => ({
       readBarrier,
       propose: (command) => readBarrier().then(() => log.apply(0, command)),
@@ -79,6 +81,20 @@ test("a node of 0.4.0 prevents the switch also when its response is late", async
   isLate = true;
   expect(await node.serve(0, IDENTITIES)).toMatchObject({ kind: "unavailable" });
   expect(versionOfShard()).toBe(MERGE_VERSION);
+});
+
+test("a node whose directory is behind does not overlook a member of the previous release", async () => {
+  const members = [1, 2];
+  let versionOfThird = SERVING_VERSION;
+  const { node } = await openNode(
+    (_, asked) => reporting(asked === 3 ? versionOfThird : LATEST_VERSION),
+    undefined,
+    { members: () => members, catchUp: async () => void members.splice(2, 1, 3) },
+  );
+  const raise = () => node.serve(0, { kind: "featureVersion", isOfNode: false });
+  expect(await raise()).toEqual(reporting(SERVING_VERSION));
+  versionOfThird = LATEST_VERSION;
+  expect(await raise()).toEqual(reporting(LATEST_VERSION));
 });
 
 test("a shard that has only replicas of 0.5.0 is told to switch", async () => {

@@ -255,6 +255,7 @@ export class ClusterNode {
       clock: this.clock,
       callHome: (id, request) => this.router.callHome(id, request),
       commonVersion: () => this.#commonVersion(shard),
+      refuseOldNodes: () => this.#lowestVersion(shard),
       timeouts: { ...DEFAULT_TIMEOUTS, ...timeouts },
       positionMs: Math.max(POSITION_MIN_MS, this.#retention.snapshotMs / 4),
       uploads: { timeoutMs: this.#retention.snapshotMs, ...this.#options.uploads },
@@ -289,13 +290,22 @@ export class ClusterNode {
   }
 
   /**
-   * TX-38: the highest feature version that all members confirm. One that does not respond counts with
+   * The highest feature version that all members confirm (TX-38). This node first learns who they are, since
+   * a member of the previous release that it overlooked would stop at the switch.
+   */
+  async #commonVersion(shard: number): Promise<number> {
+    await this.#options.placement.catchUp?.();
+    return this.#lowestVersion(shard);
+  }
+
+  /**
+   * The lowest feature version of the members that this node knows. One that does not respond counts with
    * `SERVING_VERSION`, since it can only return with a release that knows it. That does not hold for one
    * that has confirmed a lower version and is merely late, since it is still running.
    *
    * @throws ClusterError `KHONSU_PROTOCOL_VERSION` if a member confirms a lower version
    */
-  async #commonVersion(shard: number): Promise<number> {
+  async #lowestVersion(shard: number): Promise<number> {
     const { placement, runtime, self, transport } = this.#options;
     if (placement.replicasOf(shard).length === 0) throw new Error("This node does not know the others yet");
     const nodes = new Set(placement.members?.());
@@ -323,7 +333,7 @@ export class ClusterNode {
     const { transport } = this.#options;
     const response = await transport.ask(node, shard, request);
     if (response.kind !== "featureVersion" || response.version >= SERVING_VERSION) return response;
-    await this.#commonVersion(shard);
+    await this.#lowestVersion(shard);
     return transport.ask(node, shard, { kind: "featureVersion", isOfNode: false, atLeast: SERVING_VERSION });
   }
 

@@ -33,6 +33,8 @@ export interface Placement {
   replicasOf(shard: number): readonly number[];
   /** The active members, also those without replicas. Default: only the nodes of `replicasOf`. @internal */
   members?(): readonly number[];
+  /** Resolves once the placement has all members that joined before the call. Default: it does. @internal */
+  catchUp?(): Promise<void>;
   /** The record that remains of `shard`; undefined unless it was removed. */
   removed?(shard: number): RemovedShard | undefined;
 }

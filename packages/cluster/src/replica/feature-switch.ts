@@ -14,11 +14,10 @@ export interface FeatureSwitchOptions {
   readonly log: ShardLog;
   readonly consensus: Consensus;
   readonly runtime: Runtime;
-  /**
-   * The highest feature version that all nodes know. It rejects if one does not know `SERVING_VERSION`.
-   * Default: that version.
-   */
+  /** The highest feature version that all nodes know. Default: `SERVING_VERSION`. */
   readonly commonVersion?: (() => Promise<number>) | undefined;
+  /** Rejects if a running node does not know `SERVING_VERSION`. */
+  readonly refuseOldNodes?: (() => Promise<unknown>) | undefined;
 }
 
 /** How long an attempt waits for the other nodes and the log, in milliseconds. */
@@ -61,11 +60,11 @@ export class FeatureSwitch {
    * same verdicts. A follower proposes it too, because a leader of 0.5.0 would wait for a client's request.
    */
   async #switchToServing(): Promise<void> {
-    const { commonVersion, consensus } = this.#options;
+    const { consensus, refuseOldNodes } = this.#options;
     // The replica may only be behind.
     await consensus.readBarrier();
     if (this.isServing) return;
-    await commonVersion?.();
+    await refuseOldNodes?.();
     await this.raiseTo(SERVING_VERSION);
   }
 

@@ -68,6 +68,8 @@ export interface ShardReplicaOptions {
   readonly callHome: (id: TransactionId, request: CommitRequest) => Promise<ShardStatus>;
   /** The highest feature version that all members confirm, and so the highest that the shard may take. */
   readonly commonVersion?: () => Promise<number>;
+  /** Rejects if a running node is too old for the version at which shards serve. @internal */
+  readonly refuseOldNodes?: () => Promise<unknown>;
   readonly timeouts: SessionTimeouts;
   /** After this many milliseconds a watch without commits gets a newer position. Default `changeMs`. */
   readonly positionMs?: number;
@@ -170,7 +172,7 @@ export class ShardReplica {
     return this.#options.consensus;
   }
 
-  /** TX-38: false while the replica is below `SERVING_VERSION`, and so only replays its log. */
+  /** Whether the replica has reached `SERVING_VERSION`. Below it, it only replays its log (TX-38). */
   get isServing(): boolean {
     return this.#features.isServing;
   }
