@@ -14,3 +14,9 @@ inputs:
     types:
       - khonsu.client.v1.SessionRequest
       - khonsu.client.v1.SessionResponse
+  - directory: ../../proto
+    paths:
+      - ../../proto/khonsu/peer
+    types:
+      - khonsu.peer.v1.Frames
+      - khonsu.peer.v1.ShardQuestion

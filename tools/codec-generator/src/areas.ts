@@ -3,7 +3,12 @@ import { posix } from "node:path";
 import type { DescFile } from "@bufbuild/protobuf";
 
 /** The areas whose codecs are not in `@khonsu/cluster`, and their folders in their own packages. */
-const OUTSIDE_CLUSTER: Readonly<Record<string, string>> = { client: "clients", etcd: "log", paxos: "paxos" };
+const OUTSIDE_CLUSTER: Readonly<Record<string, string>> = {
+  client: "clients",
+  etcd: "log",
+  paxos: "paxos",
+  peer: "peers",
+};
 
 /**
  * A codec lies in the folder that uses it, because its hooks import that folder's types, and the cluster's

@@ -6,10 +6,10 @@
 
 import { WireWriter } from "@khonsu/cluster/wire";
 import type { TransportError } from "../errors.ts";
-import type { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { NodeFlushScheduler } from "../grpc/flush-scheduler.ts";
 import { sealed } from "./batch-message.ts";
 import { FRAME_OVERHEAD, writeFrame } from "./frames.ts";
+import type { Frame } from "./gen/peer.ts";
 import type { PeerStream } from "./peer-stream.ts";
 import type { TrafficCounter } from "./status.ts";
 
@@ -52,7 +52,7 @@ export class FrameQueue {
   }
 
   /** @returns false if there is no room or the queue has ended */
-  push(kind: FrameKind, number: number, name: string, body: Uint8Array): boolean {
+  push(kind: Frame["kind"], number: number, name: string, body: Uint8Array): boolean {
     const size = body.length + FRAME_OVERHEAD;
     if (this.#isEnded) return false;
     // An empty queue accepts a frame of any size, because the size of frames is limited elsewhere.
@@ -60,7 +60,7 @@ export class FrameQueue {
     this.#open ??= { writer: this.#writer(), frames: 0 };
     const { writer } = this.#open;
     const before = writer.length;
-    writeFrame(writer, kind, number, name, body);
+    writeFrame(writer, { kind, number, name, body });
     this.#open.frames++;
     this.#bytes += writer.length - before;
     if (writer.length >= this.#limits.batchBytesMax) {

@@ -7,10 +7,10 @@ import type { Runtime } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
 import { TransportError, type TransportErrorCode } from "../errors.ts";
 import { Budget } from "../flow/budget.ts";
-import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { unsealed } from "./batch-message.ts";
 import type { FrameQueue } from "./frame-queue.ts";
 import { type Batch, readFrames } from "./frames.ts";
+import type { Frame } from "./gen/peer.ts";
 import type { Agreed } from "./handshake.ts";
 import type { PeerLimits } from "./options.ts";
 import type { PeerOutbox } from "./outbox.ts";
@@ -136,29 +136,30 @@ export class Link {
 
   #receiveBatch(batch: Batch): void {
     this.#silentHeartbeats = 0;
-    const count = readFrames(batch, (kind, number, name, body) => this.#onFrame(kind, number, name, body));
-    this.#options.received.count(count, batch.frames.length);
+    const frames = readFrames(batch);
+    for (const frame of frames) this.#onFrame(frame);
+    this.#options.received.count(frames.length, batch.frames.length);
   }
 
-  #onFrame(kind: FrameKind, number: number, name: string, body: Uint8Array): void {
+  #onFrame({ kind, number, name, body }: Frame): void {
     const { pending } = this.outbox;
     switch (kind) {
-      case FrameKind.MESSAGE:
+      case "message":
         this.#options.handlers.onMessage(number, body);
         break;
-      case FrameKind.QUESTION:
+      case "question":
         void this.#serve(number, name, body);
         break;
-      case FrameKind.ANSWER:
+      case "answer":
         pending.resolve(number, body);
         break;
-      case FrameKind.FAILURE:
+      case "failure":
         pending.reject(number, this.#failure(name, decoder.decode(body)));
         break;
-      case FrameKind.PING:
+      case "ping":
         this.outbox.pong(number);
         break;
-      case FrameKind.PONG:
+      case "pong":
         this.outbox.onPong(number);
         this.#lastPong = number;
         if (number === this.#lastPing && this.#pingedAt !== undefined) {

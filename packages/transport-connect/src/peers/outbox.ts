@@ -6,7 +6,6 @@
 import type { Runtime } from "@khonsu/core";
 import { TransportError } from "../errors.ts";
 import { PendingRequests } from "../flow/pending-requests.ts";
-import { FrameKind } from "../gen/khonsu/peer/v1/peer_pb.ts";
 import { FrameQueue } from "./frame-queue.ts";
 import type { PeerLimits, SendOptions } from "./options.ts";
 import type { Dropped, TrafficCounter } from "./status.ts";
@@ -59,13 +58,13 @@ export class PeerOutbox {
       this.#undelivered.set(key, ping);
     }
     // Each copy repeats the ping, since a full queue drops pings and pongs too.
-    queue.push(FrameKind.PING, ping, "", EMPTY);
+    queue.push("ping", ping, "", EMPTY);
   }
 
   #push(queue: FrameQueue, group: number, body: Uint8Array): boolean {
     const { dropped, limits } = this.#options;
     if (body.length > limits.messageBytesMax) dropped.tooLarge++;
-    else if (queue.push(FrameKind.MESSAGE, group, "", body)) return true;
+    else if (queue.push("message", group, "", body)) return true;
     else dropped.full++;
     return false;
   }
@@ -83,7 +82,7 @@ export class PeerOutbox {
       );
     }
     const { response, number } = this.pending.open(timeoutMs);
-    if (!this.main.push(FrameKind.QUESTION, number, channel, body)) {
+    if (!this.main.push("question", number, channel, body)) {
       dropped.full++;
       this.pending.reject(number, overloaded(`the queue for node ${node} is full`));
     }
@@ -96,17 +95,17 @@ export class PeerOutbox {
     if (body.length > limits.messageBytesMax) {
       dropped.tooLarge++;
       this.failure(number, tooLarge("The response", body.length, limits.messageBytesMax));
-    } else if (!this.main.push(FrameKind.ANSWER, number, "", body)) dropped.full++;
+    } else if (!this.main.push("answer", number, "", body)) dropped.full++;
   }
 
   failure(number: number, { code, message }: { readonly code: string; readonly message: string }): void {
     const text = encoder.encode(message.slice(0, 1000));
-    if (!this.main.push(FrameKind.FAILURE, number, code, text)) this.#options.dropped.full++;
+    if (!this.main.push("failure", number, code, text)) this.#options.dropped.full++;
   }
 
   /** @returns the number of the ping, which is above all earlier ones */
   ping(): number {
-    this.main.push(FrameKind.PING, ++this.#pings, "", EMPTY);
+    this.main.push("ping", ++this.#pings, "", EMPTY);
     return this.#pings;
   }
 
@@ -115,7 +114,7 @@ export class PeerOutbox {
   }
 
   pong(number: number): void {
-    this.main.push(FrameKind.PONG, number, "", EMPTY);
+    this.main.push("pong", number, "", EMPTY);
   }
 
   /**

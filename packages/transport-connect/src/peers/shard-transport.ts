@@ -13,6 +13,7 @@ import { type Serve, WATCH_TIMEOUT_MS } from "@khonsu/cluster/internal";
 import { WireWriter } from "@khonsu/cluster/wire";
 import { type HeldResponses, wholeResponse } from "../wire/held-responses.ts";
 import { malformed, readerOf } from "../wire/malformed.ts";
+import { ShardQuestion } from "./gen/peer.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 
 export const SHARD_CHANNEL = "shard";
@@ -77,20 +78,13 @@ export async function serveShardRequest(
 /** @param bytes a request to the shard */
 function encodeRequest(shard: number, bytes: Uint8Array): Uint8Array {
   const writer = new WireWriter(bytes.length + 32);
-  writer.uint(1, shard);
-  writer.bytes(2, bytes);
+  ShardQuestion.write(writer, { shard, request: bytes });
   return writer.finish();
 }
 
-function decodeRequest(body: Uint8Array): { shard: number; request: Uint8Array } {
-  const reader = readerOf(body);
-  let shard = 0;
-  let bytes: Uint8Array | undefined;
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field === 1) shard = reader.uint();
-    else if (field === 2) bytes = reader.bytes();
-    else throw malformed(`a request has field ${field}, which this version does not know`);
-  }
-  if (bytes === undefined || shard >= SHARD_MAX) throw malformed("a request names no shard");
-  return { shard, request: bytes };
+function decodeRequest(body: Uint8Array): ShardQuestion {
+  const question = ShardQuestion.read(readerOf(body));
+  if (question.request.length === 0 || question.shard >= SHARD_MAX)
+    throw malformed("a request names no shard");
+  return question;
 }
