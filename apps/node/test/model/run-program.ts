@@ -216,7 +216,13 @@ class Run {
   async #race({ first, second, onConflict }: Extract<Action, { kind: "race" }>): Promise<void> {
     using late = await this.#beginSnapshot();
     await this.#subject.settle(this.#steps.run(late, second, { onConflict }));
+    using reader = this.#subject.store.begin({ isolation: "serializable" });
+    const count = () => reader.table(first.table, this.#values.narrow[first.table]).count();
+    const before = await this.#subject.settle(Promise.resolve(count()));
     await this.#transact((tx) => this.#steps.run(tx, first));
+    assert.equal(await this.#subject.settle(Promise.resolve(count())), before);
+    // A transaction that has only read commits, unless it has read several shards (TX-71).
+    if (this.#layout.kind === "none") await this.#subject.settle(reader.commit());
     const outcome = await this.#subject.settle(late.commit()).then(
       () => late.ignoredKeys,
       (error) => error.code,
@@ -402,6 +408,8 @@ class Run {
   async #startWatch(): Promise<void> {
     const watch = this.#subject.store.watch({ prefix: "t/" });
     this.#watch = watch;
+    // A watch reports its own client's next commit, without waiting for `started` (TX-73).
+    await this.#followWatch();
     await this.#subject.settle(Promise.resolve(watch.started));
   }
 

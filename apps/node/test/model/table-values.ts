@@ -17,8 +17,11 @@ const STAMP = Object.keys(NARROW).length;
 /** A null of a union is a null of one of its members. */
 const NULL = /^\[(\d+:)*null\]$/;
 
-const typeOf = (columns: object, key: readonly string[]) =>
-  rowType(columns as never, { key: key.length === 1 ? key[0] : key } as never) as unknown as AnyType;
+const typeOf = (columns: object, key: readonly string[], rules = {}) =>
+  rowType(
+    columns as never,
+    { key: key.length === 1 ? key[0] : key, ...rules } as never,
+  ) as unknown as AnyType;
 
 const EVERY_TYPE = ["ordered", ...TYPE_CASES.map(({ make }) => make)] as const;
 
@@ -41,6 +44,8 @@ export class TableValues {
   readonly wide: Readonly<Record<TableName, AnyType>>;
   /** For each table, a row type with `NARROW` and `EXTRA`, which the table usually lacks. */
   readonly extended: Readonly<Record<TableName, AnyType>>;
+  /** For each table, a row type with `NARROW` and a check that the table lacks. */
+  readonly checked: Readonly<Record<TableName, AnyType>>;
   /** For each generated column, a row type with only that and `id`. */
   readonly #single: readonly AnyType[];
   readonly #descriptions = new Map<string, readonly string[]>();
@@ -53,11 +58,12 @@ export class TableValues {
       name,
       optional(type),
     ]);
-    const typesOf = (all: object) => ({
-      "t/declared": typeOf(all, KEYS[keyKind]),
-      "t/plain": typeOf(all, ["id"]),
+    const typesOf = (all: object, rules = {}) => ({
+      "t/declared": typeOf(all, KEYS[keyKind], rules),
+      "t/plain": typeOf(all, ["id"], rules),
     });
     this.narrow = typesOf(NARROW);
+    this.checked = typesOf(NARROW, { checks: { natural: ["n", ">=", 0] } });
     this.extended = typesOf({ ...NARROW, extra: optional(EXTRA.type) });
     this.wide = typesOf({ ...NARROW, ...Object.fromEntries(columns) });
     this.#single = columns
