@@ -5,8 +5,9 @@ import type { KeyValue } from "../arrow/key-value.ts";
 import { doRowsFit } from "../arrow/schema.ts";
 import { keysIn } from "../engine/batch-keys.ts";
 import type { TableDifference } from "../engine/table-difference.ts";
+import { batchOfContents } from "../engine/value.ts";
 import { isSameKeyName } from "../row-codec/composite-key.ts";
-import { batchOfAdded, isAddition, type MergeOperation } from "../transaction/merge-operation.ts";
+import { isAddition, type MergeOperation } from "../transaction/merge-operation.ts";
 import { andThen, type MaybePromise } from "../transaction/promise.ts";
 import type { TableMetadata } from "./table-metadata.ts";
 
@@ -35,7 +36,7 @@ export function appendedDifference(steps: MergeOperation, table: Committed): Tab
   if (previous !== undefined || !isAddition(step) || (step.keyColumn ?? table.keyColumn) !== undefined)
     return undefined;
   const isUsable = step.rows.numRows <= WRITTEN_ROWS_MAX && doRowsFit(table.schema, step.rows.schema);
-  return isUsable ? { updated: [], deleted: [], rows: batchOfAdded(step) } : undefined;
+  return isUsable ? { updated: [], deleted: [], rows: batchOfContents(step.rows) } : undefined;
 }
 
 /**

@@ -24,7 +24,7 @@ export function contentsOf(value: Value, snapshot: number): Contents {
   return value instanceof Table ? value.rowsAt(snapshot) : value;
 }
 
-export function batchOfContents(contents: Contents): RecordBatch {
+export function batchOfContents(contents: RecordBatch | { toBatch(): RecordBatch }): RecordBatch {
   // A failing `instanceof` walks the prototypes, which would slow the read of every batch.
   return "data" in contents ? contents : contents.toBatch();
 }

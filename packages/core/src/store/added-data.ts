@@ -2,10 +2,10 @@
 import type { RecordBatch } from "apache-arrow";
 import { cellsOfRow } from "../cells/cell-types.ts";
 import { RowBuffer } from "../engine/row-buffer.ts";
-import { batchOfValue, NEWEST } from "../engine/value.ts";
+import { batchOfContents, batchOfValue, NEWEST } from "../engine/value.ts";
 import { hasNewJob, isJobTable, isSystemTable } from "../system-tables.ts";
 import type { Entry } from "../transaction/conflict-policy.ts";
-import { batchOfAdded, isAddition, MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
+import { isAddition, MergeOperation, type MergeStep } from "../transaction/merge-operation.ts";
 
 export function addsData({ key, operation }: Entry): boolean {
   if (isSystemTable(key)) return isJobTable(key) && addsJob(operation);
@@ -26,7 +26,7 @@ function addsJob(operation: Entry["operation"]): boolean {
   for (let each = operation instanceof MergeOperation ? operation : undefined; each; each = each.previous) {
     const { step } = each;
     if (step instanceof RowBuffer && buffersNewJob(step)) return true;
-    if (isAddition(step) && holdsNewJob(batchOfAdded(step))) return true;
+    if (isAddition(step) && holdsNewJob(batchOfContents(step.rows))) return true;
   }
   return false;
 }

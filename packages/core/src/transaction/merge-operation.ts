@@ -9,7 +9,7 @@ import { addsDuplicate, checkUniqueKeys, isBulk } from "../engine/batch-rows.ts"
 import { bufferOf, Draft } from "../engine/draft.ts";
 import { canChangeInPlace, type PendingRow, RowBuffer, writeInPlace } from "../engine/row-buffer.ts";
 import { Table } from "../engine/table.ts";
-import { definitionOf, NEWEST, type Value } from "../engine/value.ts";
+import { batchOfContents, definitionOf, NEWEST, type Value } from "../engine/value.ts";
 import { writeConflict } from "../isolation/commit-conflict.ts";
 import type { WriteResult } from "../isolation/write-set.ts";
 import { isInferredKey, ownKeyOf } from "../row-codec/composite-key.ts";
@@ -45,10 +45,6 @@ export type MergeStep = AddedRows | RowBuffer | { readonly change: TableChange }
 
 export function isAddition(step: MergeStep | undefined): step is AddedRows {
   return step !== undefined && !(step instanceof RowBuffer) && "rows" in step;
-}
-
-export function batchOfAdded({ rows }: AddedRows): RecordBatch {
-  return "data" in rows ? rows : rows.toBatch();
 }
 
 type Resolving = Pick<ConflictPolicy, "onConflict">;
@@ -205,7 +201,7 @@ export class MergeOperation {
       else if ("change" in step) draft.define(step.change);
       else
         draft.add(
-          step.rows instanceof ChunkedValue ? step.rows : batchOfAdded(step),
+          step.rows instanceof ChunkedValue ? step.rows : batchOfContents(step.rows),
           keyColumnOver(step, draft.value),
         );
     }
@@ -253,7 +249,7 @@ export class MergeOperation {
       !canChangeInPlace(table, step.keyColumn ?? table.keyColumn, numRows)
     )
       return undefined;
-    const batch = batchOfAdded(step);
+    const batch = batchOfContents(step.rows);
     if (
       step.keyColumn === undefined &&
       isInferredKey(table.keyColumn) &&
@@ -342,7 +338,8 @@ function keyColumnOver(step: AddedRows, value: Value | undefined): string | unde
   const { keyColumn, isDefaultKey } = step;
   if (isDefaultKey !== true || !(value instanceof Table)) return keyColumn;
   const own = ownKeyOf(value) ?? keyColumn!;
-  if (own !== keyColumn) checkUniqueKeys(batchOfAdded(step), own, value.name, value.definition !== undefined);
+  if (own !== keyColumn)
+    checkUniqueKeys(batchOfContents(step.rows), own, value.name, value.definition !== undefined);
   return own;
 }
 
