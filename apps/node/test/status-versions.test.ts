@@ -10,21 +10,16 @@ import { digestOf } from "../src/report/node-digest.ts";
 import { sampleStatuses } from "./page/sample-report.ts";
 import { runKhonsu } from "./run-khonsu.ts";
 
-const SHARED = "one of 0.2.0 to 0.4.0 (reported as 0.2.0)";
-
 test.each<[(string | null)[], boolean | null, string]>([
   [["0.5.0"], true, "Version: node 1 runs 0.5.0."],
   [["0.5.0", "0.5.0", "0.5.0"], true, "Version: all 3 nodes run 0.5.0."],
   [["0.5.0", "0.6.0", "0.5.0"], false, "Versions differ: nodes 1 and 3 run 0.5.0; node 2 runs 0.6.0."],
   [["0.5.0", null, "0.5.0"], null, "Version: nodes 1 and 3 run 0.5.0; unknown for node 2."],
   [
-    [null, "0.5.0", "0.2.0"],
+    [null, "0.5.0", "0.6.0"],
     false,
-    `Versions differ: node 2 runs 0.5.0; node 3 runs ${SHARED}; unknown for node 1.`,
+    "Versions differ: node 2 runs 0.5.0; node 3 runs 0.6.0; unknown for node 1.",
   ],
-  [["0.2.0", "0.2.0"], null, `Version: all 2 nodes run ${SHARED}.`],
-  [["0.2.0"], true, `Version: node 1 runs ${SHARED}.`],
-  [["0.1.0", "0.1.0"], null, "Version: all 2 nodes run one of 0.1.0+1 to 0.1.0+3 (reported as 0.1.0)."],
 ])("nodes with the versions %j run the same release: %s", (versions, isSame, text) => {
   expect(isSameVersion(versions)).toBe(isSame);
   expect(versionsText(versions.map((version, i) => ({ node: i + 1, version })))).toBe(text);
@@ -53,10 +48,10 @@ async function serve(changes: readonly Partial<NodeStatus>[]): Promise<string> {
 }
 
 test("a cluster in the middle of an upgrade is ready, and its versions are shown", async () => {
-  const address = await serve(["0.2.0", "0.5.0", "0.5.0", "1\u001b[2J"].map((version) => ({ version })));
+  const address = await serve(["0.6.0", "0.5.0", "0.5.0", "1\u001b[2J"].map((version) => ({ version })));
   const text = await runKhonsu("status", "--address", address);
   expect(text.stdout).toContain(
-    `\nVersions differ: node 1 runs ${SHARED}; nodes 2 and 3 run 0.5.0; node 4 runs 1\\u001b[2J.\n`,
+    "\nVersions differ: node 1 runs 0.6.0; nodes 2 and 3 run 0.5.0; node 4 runs 1\\u001b[2J.\n",
   );
   const json = await runKhonsu("status", "--address", address, "--json");
   expect(JSON.parse(json.stdout)).toMatchObject(Array(4).fill({ sameVersion: false }));

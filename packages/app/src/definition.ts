@@ -170,8 +170,8 @@ export interface App<F extends Record<string, AppFunction> = Record<string, AppF
   readonly tables: TableTypes;
   readonly migrations: readonly Migration<TableTypes>[];
   readonly functions: F;
-  /** Absent in an app that an earlier release has defined. @internal */
-  readonly hold?: Hold;
+  /** Keeps the app's `signal` from being aborted. @internal */
+  readonly hold: Hold;
 }
 
 export type FunctionBuilder<T extends TableTypes, Kind = "query" | "mutation"> = <
@@ -356,8 +356,9 @@ function checkFunction(name: string, value: AppFunction | undefined): void {
 
 /** Whether a module's export is the result of `define`. */
 export function isApp(value: unknown): value is App {
-  const { tables, migrations, functions } = (value ?? {}) as Partial<App>;
-  return typeof tables === "object" && Array.isArray(migrations) && typeof functions === "object";
+  const { tables, migrations, functions, hold } = (value ?? {}) as Partial<App>;
+  const hasParts = typeof tables === "object" && Array.isArray(migrations) && typeof functions === "object";
+  return hasParts && typeof hold === "function";
 }
 
 /** The handles of the app's tables in one transaction. */

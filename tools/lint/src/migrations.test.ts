@@ -10,8 +10,10 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 
 /** Add a file only if it uses the import while it opens or loads stored data. */
 const OPENING = [
+  "apps/node/src/client/open-store.ts",
   "apps/node/src/node/config/load.ts",
   "apps/node/src/start/node-folder.ts",
+  "packages/app/src/jobs/job-moves.ts",
   "packages/storage-level/src/database-storage.ts",
   "packages/storage-level/src/load-entries.ts",
   "packages/storage-level/src/node/open-database.ts",

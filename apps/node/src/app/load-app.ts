@@ -48,9 +48,9 @@ export async function loadApp(path: string, { ended, onFile }: LoadOptions): Pro
     throw failed(await describeLoadFailure(cause, [...files]), cause);
   });
   if (!isApp(loaded.exported))
-    throw failed("its default export must be the result of define({ … }), in an ES module");
+    throw failed("its default export must be the result of define({ … }) of 0.5.0 or later, in an ES module");
   // An app from a package is the same in each version, so no module of this load has defined it.
-  if (loaded.exported.hold !== undefined) holdUntil(ended, loaded.exported.hold);
+  holdUntil(ended, loaded.exported.hold);
   return { app: loaded.exported, version: loaded.version };
 }
 

@@ -5,6 +5,7 @@ import { readdirSync } from "node:fs";
 import type { SalvageOptions } from "@khonsu/storage-level";
 import { CommandError } from "../failure.ts";
 import type { ConnectionFlags } from "../flags/options.ts";
+import { openStrayStore } from "./migrations/stray-store.ts";
 import type { StoreClient } from "./store-client.ts";
 
 export interface OpenOptions {
@@ -28,17 +29,8 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
     if (!create && !hasStore && names.length > 0) throw storeAbsent(dir);
     return openEmbedded(dir, create, salvage);
   }
-  if (hasStore) {
-    // Earlier releases created an embedded store in a node's folder, which is usually empty.
-    const store = await openEmbedded(dir, false, salvage);
-    if (await hasKeys(store)) {
-      process.stderr.write(
-        `khonsu: ${dir} holds both a node and an embedded store; this is the embedded store\n`,
-      );
-      return store;
-    }
-    await store[Symbol.asyncDispose]();
-  }
+  const stray = hasStore ? await openStrayStore(dir, salvage) : undefined;
+  if (stray !== undefined) return stray;
   if (readOnly) return (await import("./recovery/node-store.ts")).openNodeFolder(dir);
   const message = `${dir} is the folder of a node. get, scan, export and backup can read it while the node is stopped; for other commands start the node and use --address`;
   throw new CommandError(message, { code: "KHONSU_INVALID_OPTION" });
@@ -75,11 +67,4 @@ function namesIn(directory: string): readonly string[] {
   } catch {
     return [];
   }
-}
-
-function hasKeys(store: StoreClient): Promise<boolean> {
-  return store.transact(async (tx) => {
-    for await (const _ of tx.scan({ limit: 1 })) return true;
-    return false;
-  });
 }

@@ -20,7 +20,7 @@ export interface ClusterReport {
   /** All members that have not left, by node. */
   readonly nodes: readonly NodeReport[];
   readonly shards: readonly ShardReport[];
-  /** The 20 largest tables, largest first. Nodes of earlier releases report none. */
+  /** The 20 largest tables, largest first. Absent if there are none. */
   readonly tables?: readonly TableReport[];
   /** By table and number, as far as the nodes that respond have them. Absent if there are none. */
   readonly partitions?: readonly PartitionReport[];

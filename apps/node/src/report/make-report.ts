@@ -145,7 +145,7 @@ function functionReports(digests: readonly NodeDigest[]): FunctionReport[] {
         for (const field of Object.keys(total) as (keyof typeof total)[]) total[field] += part[field];
         for (const [bucket, count] of part.latency) counts.addToBucket(bucket, count);
       }
-      const subscriptionRuns = parts.reduce((sum, part) => sum + (part.subscriptionRuns ?? 0), 0);
+      const subscriptionRuns = parts.reduce((sum, part) => sum + part.subscriptionRuns, 0);
       return {
         name,
         ...total,

@@ -14,8 +14,8 @@ export interface NodeDigest extends Pick<NodeStatus, Reported | "warnings" | "ap
   readonly format: 1;
   /** The time by the clock of `traffic`. */
   readonly now: number;
-  /** The node's own clock, in milliseconds since 1970. Earlier releases do not report it. */
-  readonly date?: number;
+  /** The node's own clock, in milliseconds since 1970. */
+  readonly date: number;
   readonly traffic: readonly TrafficSlot[];
   /** The other nodes that this node has a link to. */
   readonly reaches: readonly number[];
@@ -33,7 +33,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
   const { node, version, startedAt, ready, problems, transactions, storage, memory } = status;
   return {
     ...{ format: 1, node, version, startedAt, ready, problems, transactions, storage, memory },
-    warnings: status.warnings ?? [],
+    warnings: status.warnings,
     ...(status.appVersion !== undefined && { appVersion: status.appVersion }),
     now: time,
     date: status.now,

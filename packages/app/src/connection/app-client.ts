@@ -101,7 +101,7 @@ class RemoteCall implements ChannelCall {
     const { repliedOn, attemptCount, doubt, hasOverlapped, sentOn } = this.#call;
     const { link } = this.#watches;
     if (repliedOn !== undefined) return repliedOn === link ? "shown" : "unknown";
-    const isTracked = attemptCount === 0 || (attemptCount === 1 && sentOn === link && link!.isVersion2);
+    const isTracked = attemptCount === 0 || (attemptCount === 1 && sentOn === link);
     return isTracked && doubt === undefined && !hasOverlapped ? "absent" : "unknown";
   }
 

@@ -5,15 +5,7 @@ import { errorCodeOf, OUT_OF_ORDER, refusal } from "../reply.ts";
 import { WaitingMessages } from "../waiting-for-arrow.ts";
 import type { WatchRequest } from "../watch/watch.ts";
 import type { HandshakeCheck } from "./handshake-check.ts";
-import {
-  Fields,
-  HELLO,
-  HELLO_3,
-  HELLO_RESPONSE,
-  MESSAGE_LENGTH_MAX,
-  PART_SEPARATOR,
-  SOCKET_PATH,
-} from "./protocol.ts";
+import { Fields, HELLO, HELLO_3, MESSAGE_LENGTH_MAX, PART_SEPARATOR, SOCKET_PATH } from "./protocol.ts";
 
 /** The part of the standard `WebSocket` that a client uses. The package `ws` implements it too. */
 export interface AppSocket {
@@ -59,8 +51,6 @@ export class Link implements Connection {
   readonly address: string;
   watcher: LinkWatcher | undefined = undefined;
   isEnded = false;
-  /** Whether the node has said that it keeps the order of mutations, and reports their overlaps. */
-  isVersion2 = false;
   readonly #runtime: Runtime;
   readonly #socket: AppSocket;
   readonly #requests = new Map<number, Request>();
@@ -132,11 +122,10 @@ export class Link implements Connection {
 
   resume(listener: () => void): void {
     this.#onResumed = listener;
-    if (this.isVersion2) {
-      this.#idleTicks = 0;
-      this.#unsent.push("resume");
-      this.#flushSoon();
-    } else void Promise.resolve().then(() => this.#endResuming());
+    if (this.isEnded) return void Promise.resolve().then(() => this.#endResuming());
+    this.#idleTicks = 0;
+    this.#unsent.push("resume");
+    this.#flushSoon();
   }
 
   /** Tells the node that the call will not be sent again. This waits for the next message, or tick. */
@@ -238,7 +227,6 @@ export class Link implements Connection {
       else if (kind === "query" && this.#requests.has(number))
         this.#requests.get(number)!.call.isQuery = true;
       else if (kind === "resumed") this.#endResuming();
-      else if (line === HELLO_RESPONSE) this.isVersion2 = true;
     }
     for (const line of watched) this.#onWatched(new Fields(line));
   }

@@ -8,7 +8,7 @@ import { refusal } from "../reply.ts";
 /** The number is that of the protocol. No function can have this name. */
 export const SOCKET_PATH = "/app/socket.v1";
 
-/** A client's first item, and the response of the node. */
+/** A client's first item, and the response of the node, without which a client of 0.5.0 keeps no order. */
 export const HELLO = "ping 2";
 export const HELLO_RESPONSE = "pong 2";
 /** Follows `HELLO`, and gets no response. A node refuses a client that has not sent both. */

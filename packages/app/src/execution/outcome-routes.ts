@@ -190,7 +190,7 @@ export class OutcomeRoutes {
     return async (tx, name, route, from) => {
       const stored = await readFixed(tx, table, name);
       const known = this.#fixed.get(name) ?? { until: 0, periods: [[0, route]] };
-      // An earlier release adds a period only to the main table.
+      // The periods of a spare table may lag behind those of the main table.
       const { periods } =
         stored !== undefined && stored.periods.length >= known.periods.length ? stored : known;
       return writeFixed(tx, table, name, {

@@ -1,8 +1,8 @@
 /**
  * AP-50: finds the jobs that have a key, and the slot for a new one.
  *
- * The tenants of a partition share its table. A job takes the plain slot of its key, where nodes of format 1
- * look for it, unless a job of another tenant is there. Only then does it take a slot with its tenant.
+ * The tenants of a partition share its table. A job takes the plain slot of its key, as stored jobs of
+ * format 1 do, unless a job of another tenant is there. Only then does it take a slot with its tenant.
  */
 import type { MaybePromise, TransactionContext } from "@khonsu/core";
 import { andThen } from "@khonsu/core/internal";

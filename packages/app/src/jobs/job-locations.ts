@@ -28,7 +28,10 @@ export interface Location {
 /** Stands for the migrations, which have the app's default route. */
 export const DEFAULT_CALLER = "";
 
-/** A node of format 1 keeps the origin when it replaces a job, so the origin has the end of its job's id. */
+/**
+ * An origin has the end of its job's id. A release with format 1 has replaced jobs without replacing their
+ * origins, and such a stored origin must be ignored.
+ */
 const ID_LENGTH = 6;
 
 export function textOfOrigin({ args, caller, route }: Origin, id: string): string {

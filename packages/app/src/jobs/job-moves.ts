@@ -13,6 +13,7 @@ import { type App, defaultRouteOf } from "../definition.ts";
 import { CallError } from "../errors.ts";
 import { SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
+import { withStoredRoutes } from "../migrations/job-routes.ts";
 import type { RoutedApp } from "../partition-routes.ts";
 import { describeRoute, mayFillTo, partsOfRoute, placeholdersOf } from "../route.ts";
 import { findKey, withOtherNames } from "./job-keys.ts";
@@ -39,7 +40,7 @@ import {
   STATE,
 } from "./job-table.ts";
 import { recurringOf } from "./recurring.ts";
-import { namedRoutes, seeded, withAliases, withPartitions, withRoutes } from "./route-history.ts";
+import { namedRoutes, withAliases, withPartitions, withRoutes } from "./route-history.ts";
 
 /**
  * A call finds a job in its former location only with the arguments of the former route. If the new route no
@@ -48,7 +49,7 @@ import { namedRoutes, seeded, withAliases, withPartitions, withRoutes } from "./
  * @throws CallError `KHONSU_INVALID_OPTION`
  */
 export async function refuseLostKeys(app: App, store: JobStore): Promise<void> {
-  const before = await store.transact(async (tx) => seeded(tx, await readState(tx), app), READING);
+  const before = await store.transact(async (tx) => withStoredRoutes(tx, await readState(tx), app), READING);
   const named = namedRoutes(app);
   const { partitions, routes, settings } = withRoutes(before, named);
   await refuseSeparation(before, named, store);
@@ -133,7 +134,7 @@ function lossyRoutesOf({ formerRoutes }: JobSettings): JobSettings["formerRoutes
 export async function recordRoutes(app: RoutedApp, store: JobStore, environment: Environment): Promise<void> {
   const given = { ...app, functions: app.defined };
   const change = async (tx: TransactionContext, state: SchedulerState): Promise<SchedulerState> => {
-    const rerouted = withRoutes(await seeded(tx, state, given), namedRoutes(given));
+    const rerouted = withRoutes(await withStoredRoutes(tx, state, given), namedRoutes(given));
     return withAliases(withPartitions(rerouted, app.partitions), given);
   };
   const { isCopying, settings } = await store.transact(
@@ -150,7 +151,10 @@ export async function recordRoutes(app: RoutedApp, store: JobStore, environment:
 
 /** The app as the stored jobs know it. A migration adds its jobs there, and they move with the others. */
 export async function recordedRoutes(tx: TransactionContext, app: RoutedApp) {
-  const { partitions, routes } = await seeded(tx, await readState(tx), { ...app, functions: app.defined });
+  const { partitions, routes } = await withStoredRoutes(tx, await readState(tx), {
+    ...app,
+    functions: app.defined,
+  });
   const known = new Map([...app.partitions, ...partitions]);
   return {
     app: { ...app, partitions: known },

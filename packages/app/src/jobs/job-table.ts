@@ -9,7 +9,7 @@ import { internalsOf, offeredInternalsOf, PARTITION_PREFIX, type TableSummary } 
 import type { AppStore } from "../execution/call.ts";
 import { routeOfTable, tableOfRoute } from "../route.ts";
 
-/** Format 2 only adds optional columns and rows, so nodes that know only format 1 keep using the table. */
+/** Format 2 only adds optional columns and rows, so a table of format 1 needs no conversion. */
 export const FORMAT = 2;
 
 export const JobRow = rowType(

@@ -33,7 +33,7 @@ export function recurringOf({ defined, partitions }: RoutedApp, settings: JobSet
   });
 }
 
-/** The time for which a row runs next. A node of format 1 moves it on without clearing `scheduledAt`. */
+/** The time for which a row runs next. In a row of format 1, `scheduledAt` may be that of an earlier run. */
 export function periodOf({ dueAt, scheduledAt }: Job, schedule: Schedule): Date {
   return scheduledAt === null || schedule.next(+dueAt - 1) === +dueAt ? dueAt : scheduledAt;
 }

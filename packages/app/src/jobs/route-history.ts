@@ -1,11 +1,7 @@
 /** AP-49: compares the routes, partitions and names of a version with those of the last deployment. */
-import type { TransactionContext } from "@khonsu/core";
-import { partitionNameOf } from "@khonsu/core/tables";
 import { type App, defaultRouteOf } from "../definition.ts";
-import { lastRoutes } from "../execution/outcome-routes.ts";
-import { partsOfRoute, withoutPartitionCount } from "../route.ts";
 import { DEFAULT_CALLER } from "./job-locations.ts";
-import { lookUp, type Pairs, type SchedulerState } from "./job-settings.ts";
+import type { Pairs, SchedulerState } from "./job-settings.ts";
 import { isJobTarget } from "./job-writer.ts";
 
 /** The route of each function that can add a job. */
@@ -15,29 +11,6 @@ export function namedRoutes({ functions, tables }: App): Pairs<string> {
     [DEFAULT_CALLER, defaultRouteOf(tables)],
     ...mutations.map(([name, { route }]) => [name, route] as const),
   ];
-}
-
-/** A store of format 1 has recorded the routes of its mutations only for their outcomes. */
-export async function seeded(
-  tx: TransactionContext,
-  state: SchedulerState,
-  app: App,
-): Promise<SchedulerState> {
-  if (state.routes.length > 0) return state;
-  const [routes, partitions] = [new Map<string, string>(), new Map<string, number>()];
-  for (const [name, stored] of await lastRoutes(tx)) {
-    // The stored form of a route with constant values is the key of their partition, which lacks them.
-    const constant = partitionNameOf(stored);
-    const { count, route } = constant
-      ? { ...constant, route: lookUp(namedRoutes(app), name) }
-      : withoutPartitionCount(stored);
-    const table = constant?.table ?? partsOfRoute(route!)?.table;
-    if (route !== undefined) routes.set(name, route);
-    // The row of a function that was removed long ago may have an older number.
-    if (table !== undefined && (!partitions.has(table) || Object.hasOwn(app.functions, name)))
-      partitions.set(table, count);
-  }
-  return { ...state, routes: [...routes], partitions: [...partitions] };
 }
 
 /** It keeps `settings` as the same object if no route has changed. */

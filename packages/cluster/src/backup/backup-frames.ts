@@ -59,7 +59,7 @@ const PART_BYTES = 2 ** 22;
 
 const encoder = new TextEncoder();
 
-/** @internal The keys that need format 2 or 3, partitions first. Without any, the backup has format 1. */
+/** @internal The keys that have a definition or are backed up in parts, partitions first. */
 export async function tablesToBackUp(tx: TransactionContext): Promise<readonly TableSummary[]> {
   const tables = await internalsOf(tx).listTables({ bytesMin: WHOLE_BYTES_MAX });
   return [...(await listPartitions(tx)), ...tables];

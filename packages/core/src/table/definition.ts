@@ -35,7 +35,10 @@ export function definitionOfKey(keyColumn: string): TableDefinition {
 }
 
 const FORMAT = 1;
-/** Only a table with rules or partitions has this format, so that clients before 0.4.0 can use all others. */
+/**
+ * Only a table with rules or partitions has this format. Replicas and clients compare definitions by their
+ * text, so an unchanged definition must keep the text that was stored for it.
+ */
 const RULES_FORMAT = 2;
 /** Only a table with a reference that sets some of its columns to null has this one. */
 const SET_NULL_FORMAT = 3;

@@ -1,25 +1,18 @@
 /**
  * Compares the versions that the nodes report. The command does this itself, because during an upgrade the
- * node that it asks may be of any release.
+ * node that it asks may be of another release.
  */
 import type { NodeReport } from "../../report/cluster-report.ts";
 import { nodeList } from "../../report/verdict.ts";
 
-/** The numbers that several releases report, and those releases. */
-const SHARED_NUMBERS: ReadonlyMap<string, string> = new Map([
-  ["0.1.0", "0.1.0+1 to 0.1.0+3"],
-  ["0.2.0", "0.2.0 to 0.4.0"],
-]);
-
 /**
  * Whether all nodes run the same release. Null if that cannot be known: none differs from the others, but one
- * has not reported its version, or several releases report that number.
+ * has not reported its version.
  */
 export function isSameVersion(versions: readonly (string | null)[]): boolean | null {
   const known = versions.filter((version) => version !== null);
   if (new Set(known).size > 1) return false;
-  if (known.length < versions.length) return null;
-  return known.length > 1 && SHARED_NUMBERS.has(known[0]!) ? null : true;
+  return known.length < versions.length ? null : true;
 }
 
 /** Says which nodes run which version, in one line. */
@@ -30,9 +23,7 @@ export function versionsText(nodes: readonly Pick<NodeReport, "node" | "version"
   );
   const runs = ({ version, own }: (typeof groups)[number]): string => {
     const subject = own.length > 1 && own.length === nodes.length ? `all ${own.length} nodes` : nodeList(own);
-    const releases = SHARED_NUMBERS.get(version);
-    const what = releases === undefined ? version : `one of ${releases} (reported as ${version})`;
-    return `${subject} ${own.length === 1 ? "runs" : "run"} ${what}`;
+    return `${subject} ${own.length === 1 ? "runs" : "run"} ${version}`;
   };
   const parts = groups.map(runs);
   if (unknown.length > 0) parts.push(`unknown for ${nodeList(unknown)}`);

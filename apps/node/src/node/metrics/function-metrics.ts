@@ -13,8 +13,8 @@ export interface FunctionDigest {
   /** The calls that have ended with any other error. */
   readonly failures: number;
   readonly callsPerSecond: number;
-  /** How often subscriptions have run it. Earlier releases do not report it. */
-  readonly subscriptionRuns?: number;
+  /** How often subscriptions have run it. */
+  readonly subscriptionRuns: number;
   /** The calls of the last two minutes. */
   readonly latency: TrafficSlot["latency"];
 }

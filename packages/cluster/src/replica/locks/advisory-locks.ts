@@ -10,8 +10,7 @@
  *
  * - Two transactions hold a lock on the same key only if both read it, or if the lease of the first has
  *   expired.
- * - A holder renews its lease by repeating its request. A node of an earlier release takes that for a new
- *   request, so it needs no message of its own.
+ * - A holder renews its lease by repeating its request.
  * - The oldest transaction goes first. A younger one may overtake it for a limited time while the older waits
  *   for others.
  * - Every request gets a timely response. The lock is denied if the transaction has waited too long or the

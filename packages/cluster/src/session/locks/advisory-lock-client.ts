@@ -17,7 +17,7 @@ import { DEFAULT_LOCK_LIMITS } from "../../replica/locks/advisory-locks.ts";
 import type { SessionHost } from "../session-host.ts";
 import { isLockShardDown, sendLockRequest, unlessLockShardIsDown } from "./lock-shard.ts";
 
-/** The time between renewals. Nodes of earlier releases grant leases of only 250 ms. */
+/** The time between renewals. It is a fifth of a lease, so that a few may be late or lost. */
 const RENEW_MS = 200;
 /** A lock is renewed for at most this long, so that a body that hangs does not block its keys. */
 const HOLD_MAX_MS = 5000;

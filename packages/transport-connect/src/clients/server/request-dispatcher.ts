@@ -121,7 +121,7 @@ export class RequestDispatcher {
       if (body === undefined)
         throw new ClusterError("KHONSU_REQUEST_MALFORMED", "Cannot serve the request: it is empty");
       if (!request.knowsPartitions) {
-        const message = "Cannot serve the client: it is of a release before 0.4.0. Upgrade it";
+        const message = "Cannot serve the client: it is of a release before 0.5.0. Upgrade it";
         throw new ClusterError("KHONSU_PROTOCOL_VERSION", message);
       }
       const piece = this.#options.held.pieceFor(body, mine.room());
