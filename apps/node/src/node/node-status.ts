@@ -35,9 +35,9 @@ export interface NodeStatus {
   /** The reasons why the node is not ready, as text; empty if it is. */
   readonly problems: readonly string[];
   /** Problems that need attention although the node serves, as text. */
-  readonly warnings: readonly string[];
+  readonly warnings?: readonly string[];
   /** What the node is short of if it has no room for more data, as text; otherwise null. */
-  readonly fullBecause: string | null;
+  readonly fullBecause?: string | null;
   /** False if one replica keeps a shard working, as with the logs in etcd. Default: true. */
   readonly needsMajority?: boolean;
   readonly clock: ClockStatus;
@@ -90,7 +90,7 @@ export interface PlacementStatus {
    * Whether this node splits and merges its shards automatically, and their size limit; null until it is
    * open.
    */
-  readonly growth: { readonly isAutomatic: boolean; readonly bytesMax: number } | null;
+  readonly growth?: { readonly isAutomatic: boolean; readonly bytesMax: number } | null;
 }
 
 export interface MemberStatus {
@@ -127,11 +127,11 @@ export interface ShardStatusReport {
   /** The fraction of the hash space that the shard owns, from 0 to 1. */
   readonly keyShare: number;
   /** The shard's hash spans, each from `from` (inclusive) to `to` (exclusive). */
-  readonly spans: readonly { readonly from: number; readonly to: number }[];
+  readonly spans?: readonly { readonly from: number; readonly to: number }[];
   /** The shard epoch: the number of the last key migration that changed the spans; 0 before the first. */
-  readonly edition: number;
+  readonly edition?: number;
   /** Size and load of the replica on this node; null if there is none. */
-  readonly usage: ShardUsage | null;
+  readonly usage?: ShardUsage | null;
   /**
    * The shard's leader as far as this node knows; null if none is known. For shards without a replica here,
    * the node queries others.
@@ -202,7 +202,7 @@ export interface HostedShardStatus {
   /** Whether the replica cannot write its log, because its disk hangs or etcd does not answer. */
   readonly logStalled?: boolean;
   /** Whether the shard refuses new data, because too few of its replicas have room. */
-  readonly refusesData: boolean;
+  readonly refusesData?: boolean;
   /**
    * How many slices of keys this node has compared with other replicas as the leader, and the nodes whose
    * contents differ from its own.

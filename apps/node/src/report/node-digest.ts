@@ -33,7 +33,7 @@ export function digestOf(status: NodeStatus, traffic: readonly TrafficSlot[], ti
   const { node, version, startedAt, ready, problems, transactions, storage, memory } = status;
   return {
     ...{ format: 1, node, version, startedAt, ready, problems, transactions, storage, memory },
-    warnings: status.warnings,
+    warnings: status.warnings ?? [],
     ...(status.appVersion !== undefined && { appVersion: status.appVersion }),
     now: time,
     date: status.now,

@@ -28,7 +28,14 @@ export function sampleReport(second: number, options: SampleOptions = {}): Clust
     const status = statuses.find((status) => status.node === node)!;
     const digest = digestOf(status, traffic(status.now));
     const reaches = node === seenBy ? digest.reaches : [...digest.reaches, ...reachedByOthers];
-    const book = { name: "book", calls: 900, appErrors: 30, failures: node, callsPerSecond: 7 };
+    const book = {
+      name: "book",
+      calls: 900,
+      appErrors: 30,
+      failures: node,
+      callsPerSecond: 7,
+      subscriptionRuns: 0,
+    };
     const functions = [{ ...book, latency: [[44, 840]] as const }];
     return {
       node,

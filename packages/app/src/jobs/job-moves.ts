@@ -13,7 +13,6 @@ import { type App, defaultRouteOf } from "../definition.ts";
 import { CallError } from "../errors.ts";
 import { SERIALIZABLE } from "../execution/call.ts";
 import type { Environment } from "../execution/environment.ts";
-import { withStoredRoutes } from "../migrations/job-routes.ts";
 import type { RoutedApp } from "../partition-routes.ts";
 import { describeRoute, mayFillTo, partsOfRoute, placeholdersOf } from "../route.ts";
 import { findKey, withOtherNames } from "./job-keys.ts";
@@ -39,6 +38,7 @@ import {
   routesWithJobs,
   STATE,
 } from "./job-table.ts";
+import { withStoredRoutes } from "./migrations/job-routes.ts";
 import { recurringOf } from "./recurring.ts";
 import { namedRoutes, withAliases, withPartitions, withRoutes } from "./route-history.ts";
 

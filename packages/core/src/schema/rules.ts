@@ -111,7 +111,7 @@ export interface TableRules {
 /** @internal */
 export const NO_RULES: TableRules = { defaults: [], references: [], checks: [], referrers: [] };
 
-/** Undefined if there is no rule, because a definition without rules is stored without the field. @internal */
+/** Undefined if there is no rule, since a definition without rules is stored without the field. @internal */
 export function rulesIfAny(rules: TableRules): TableRules | undefined {
   const { defaults, references, checks, referrers } = rules;
   return defaults.length + references.length + checks.length + referrers.length === 0 ? undefined : rules;

@@ -1,6 +1,6 @@
 /**
  * Earlier releases created an embedded store in the folder of a node if a command got that folder as
- * `--dir`. Such a store is usually empty. If it has keys, they exist nowhere else, so they must stay readable.
+ * `--dir`. Such a store is usually empty. If it has keys, they exist nowhere else, so they stay readable.
  */
 import type { SalvageOptions } from "@khonsu/storage-level";
 import type { StoreClient } from "../store-client.ts";

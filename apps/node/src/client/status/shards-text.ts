@@ -32,7 +32,7 @@ export function shardsList(responses: readonly StatusResponse[]) {
     members.some(({ link, node }) => node === leader && (link === "up" || link === "self"));
   return {
     shift: placement.shift,
-    growth: placement.growth,
+    growth: placement.growth ?? null,
     shards: shards.map(({ keyShare, leader, replicas, shard, spans = null }) => {
       const unknown = { bytes: null, load: null, outlook: null };
       return {

@@ -4,11 +4,11 @@
  */
 import type { TransactionContext } from "@khonsu/core";
 import { partitionNameOf } from "@khonsu/core/tables";
-import type { App } from "../definition.ts";
-import { lastRoutes } from "../execution/outcome-routes.ts";
-import { lookUp, type SchedulerState } from "../jobs/job-settings.ts";
-import { namedRoutes } from "../jobs/route-history.ts";
-import { partsOfRoute, withoutPartitionCount } from "../route.ts";
+import type { App } from "../../definition.ts";
+import { lastRoutes } from "../../execution/outcome-routes.ts";
+import { partsOfRoute, withoutPartitionCount } from "../../route.ts";
+import { lookUp, type SchedulerState } from "../job-settings.ts";
+import { namedRoutes } from "../route-history.ts";
 
 /** Returns the state itself if a deployment has already recorded its routes. */
 export async function withStoredRoutes(
