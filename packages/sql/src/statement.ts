@@ -37,7 +37,7 @@ export class SqlStatement {
 
   /** Whether `run` gives rows: the statement is a query, or a change with RETURNING. */
   get hasRows(): boolean {
-    return this.kind === "query" || this.#plan.target?.returning !== undefined;
+    return this.kind === "query" || this.#plan.target?.returns === true;
   }
 
   /** What the statement reads. @internal */

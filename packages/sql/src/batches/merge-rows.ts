@@ -7,13 +7,13 @@ import { RowCollector } from "./row-collector.ts";
 import { eachUpTo } from "./slices.ts";
 
 /** The rows at these positions, in this order. */
-export function takeRows(batches: readonly RecordBatch[], positions: readonly number[]): RecordBatch {
+export function takeRows(batches: readonly RecordBatch[], positions: ArrayLike<number>): RecordBatch {
   return finish(takingRows(batches, positions));
 }
 
 export function* takingRows(
   batches: readonly RecordBatch[],
-  positions: readonly number[],
+  positions: ArrayLike<number>,
 ): Steps<RecordBatch> {
   const taken = new RowCollector(batches);
   yield* eachUpTo(positions.length, (i) => taken.add(positions[i]!, positions[i]! + 1));
@@ -95,7 +95,7 @@ export function* removingRows(current: RecordBatch, positions: readonly number[]
 }
 
 /** The batch with the columns of `changed` in place of those with the same names. */
-function withColumns(batch: RecordBatch, changed: RecordBatch): RecordBatch {
+export function withColumns(batch: RecordBatch, changed: RecordBatch): RecordBatch {
   const { schema } = batch;
   const found = schema.fields.map((field) =>
     changed.schema.fields.findIndex(({ name }) => name === field.name),

@@ -1,7 +1,15 @@
 /** Stores a stream of rows as a table, in one transaction. */
 import { isKhonsuError } from "@khonsu/core";
-import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, LOOKUPS_MAX, offeredInternalsOf, orEmpty, stageRows } from "@khonsu/core/tables";
+import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import {
+  type BatchTable,
+  batchOfColumns,
+  emptyBatchOf,
+  LOOKUPS_MAX,
+  offeredInternalsOf,
+  orEmpty,
+  stageRows,
+} from "@khonsu/core/tables";
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/internal/values";
 import { columnsAt, fitted } from "../batches/fitted.ts";
@@ -13,7 +21,6 @@ import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { SqlCall, Work } from "../transaction/work.ts";
-import { withDefaults } from "./generated-values.ts";
 import { TableWriter } from "./table-writer.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
@@ -103,6 +110,23 @@ async function keyFor(snapshot: Snapshot, { schema, table, ifAbsent }: IngestTar
   const keys = await tableKeys(snapshot);
   const similar = await keyInOtherCase(snapshot, key, keys);
   return similar ?? (ifAbsent === "fail" ? await keyInPublic(snapshot, key, keys) : undefined) ?? key;
+}
+
+/** Rows with the columns of a table. Those that they lack must have defaults. */
+async function withDefaults(
+  table: BatchTable | undefined,
+  schema: Schema,
+  rows: RecordBatch,
+): Promise<RecordBatch> {
+  if (rows.numCols === schema.fields.length) return rows;
+  const [fields, children] = [[...rows.schema.fields], [...rows.data.children]];
+  for (const [i, field] of schema.fields.entries()) {
+    if (fields[i]?.name === field.name) continue;
+    const data = await table!.generate(field.name, rows);
+    fields.splice(i, 0, field.clone({ type: data.type }));
+    children.splice(i, 0, data);
+  }
+  return batchOfColumns(new Schema(fields, schema.metadata), children);
 }
 
 /** The rows with their columns spelled as in the table. */

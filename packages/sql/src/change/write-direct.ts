@@ -34,9 +34,9 @@ export function* writeDirect(
   direct: DirectInsert | DirectModify,
   runs: Runs,
 ): Flow<DirectChange> {
-  const { table, returning } = plan.target!;
+  const { table, returns } = plan.target!;
   const { batches, cells } = tables![0]!;
-  const returnedBy = (rows: readonly Cells[]) => (returning === undefined ? [] : rows.map(direct.returned));
+  const returnedBy = (rows: readonly Cells[]) => (returns ? rows.map(direct.returned) : []);
   if (direct.kind === "insert" && !needsStoredRows(direct, table, batches!, runs.count * direct.rowsPerRun))
     return yield* addInSlices(new BatchWrite(snapshot, table, batches!), direct, runs, returnedBy);
   const effect: Effect = yield* direct.run(tables!, runs);

@@ -1,7 +1,7 @@
 /** Runs ALTER TABLE. */
 import { internalsOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { Action } from "../parse/definition.ts";
 import { keyOf, nameOf } from "../tables/names.ts";
 import { atomically } from "../transaction/guarded-writes.ts";

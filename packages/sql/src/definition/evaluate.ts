@@ -1,18 +1,18 @@
 /** Has the engine interpret the types and expressions of a definition. */
-import { concatBatches } from "@khonsu/core";
 import { type Data, type Field, type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf } from "@khonsu/core/tables";
 import { fittedFrom } from "../batches/fitted.ts";
-import { exactExpression } from "../change/exact-assignments.ts";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { ColumnDefinition } from "../parse/definition.ts";
 import { type Inputs, openInputs } from "../query/inputs.ts";
+import { treeOf } from "../query/plan.ts";
 import { pathOf } from "../query/planned-table.ts";
-import { runQuery } from "../query/run-query.ts";
+import { batchOfResult, runQuery } from "../query/run-query.ts";
+import { guardedQuery } from "../query/speller.ts";
 import { SqlError } from "../sql-error.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { MAIN, nameOf } from "../tables/names.ts";
 import { isName } from "../text/clauses.ts";
+import { castToColumn } from "../text/exact-assignment.ts";
 import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
 import { asExact, isExact } from "../values/exact-numeric.ts";
 import { quotedName, quotedText } from "../values/quote.ts";
@@ -36,12 +36,14 @@ export async function fieldsOf(
 /** An expression with the cast to the type of a column. */
 export function castTo(field: Field, expression: string): string {
   const column = { name: field.name, type: sqlTypeOf(field) ?? "VARCHAR", isExact: isExact(field) };
-  return `CAST((${exactExpression(column, expression)}) AS ${column.type})`;
+  return castToColumn(column, expression);
 }
 
 /** The value of an expression without columns. */
 export async function evaluate(context: ChangeContext, expression: string): Promise<unknown> {
-  return (await resultOf(context, `SELECT ${expression}`, NO_INPUTS)).getChildAt(0)!.get(0);
+  return (await resultOf(context, await guarded(context, `SELECT ${expression}`), NO_INPUTS))
+    .getChildAt(0)!
+    .get(0);
 }
 
 /** A column that has the value of an expression for each row of a table. */
@@ -57,17 +59,13 @@ export async function columnOf(
   const needed = columns.flatMap(({ name }, i) => (names.has(name.toLowerCase()) ? [i] : []));
   const shape = { schemaOfRows: rows.schema, columns, metadata: undefined, constraints: [] };
   const planned = { ...shape, schema: MAIN, name: nameOf(key).name, ref: { key }, needed, isRead: true };
-  const [inputs, source] =
+  const source = needed.length === 0 ? `range(${rows.numRows})` : pathOf(planned);
+  const query = await guarded(context, `SELECT ${castTo(field, expression)} FROM ${source}`);
+  const given = new Map([[planned.ref, rows]]);
+  const inputs =
     needed.length === 0
-      ? [NO_INPUTS, `range(${rows.numRows})`]
-      : [
-          (await openInputs(context.cache, context.snapshot, [planned], {
-            isQuery: false,
-            given: new Map([[planned.ref, rows]]),
-          }))!,
-          pathOf(planned),
-        ];
-  const query = `SELECT ${castTo(field, expression)} FROM ${source}`;
+      ? NO_INPUTS
+      : (await openInputs(context.cache, context.snapshot, [planned], { isQuery: false, given }))!;
   const result = await resultOf(context, query, inputs);
   if (result.numRows !== rows.numRows)
     throw new SqlError("KHONSU_SQL_INVALID", `${expression} does not give one value for each row`);
@@ -93,16 +91,19 @@ export async function isConstant(context: ChangeContext, expression: string): Pr
   return (await evaluate(context, query)) as boolean;
 }
 
+/** The value of a default or of USING is stored, so it gets the checks of a change (SQ-27). */
+async function guarded({ engine, signal }: ChangeContext, query: string): Promise<string> {
+  const tree = await treeOf(engine, query, signal);
+  return (tree && (await guardedQuery(engine, tree, [], signal))) ?? query;
+}
+
 async function resultOf(
   { engine, signal }: ChangeContext,
   query: string,
   inputs: Inputs,
 ): Promise<RecordBatch> {
   try {
-    const result = await runQuery(engine, query, inputs, undefined, signal);
-    const batches: RecordBatch[] = [];
-    for await (const batch of result) batches.push(batch);
-    return batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
+    return await batchOfResult(await runQuery(engine, query, inputs, undefined, signal));
   } catch (error) {
     if (!(error instanceof SqlError) || error.position === undefined) throw error;
     // The position is one in this query, which the user has not written.

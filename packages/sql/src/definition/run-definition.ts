@@ -1,14 +1,14 @@
 /** Runs the statements that define tables, as writes of the transaction. */
-import { concatBatches } from "@khonsu/core";
 import { type RecordBatch, Schema } from "@khonsu/core/apache-arrow";
-import { emptyBatchOf, type Flow, verifyReferences, wait } from "@khonsu/core/tables";
+import { type Flow, verifyReferences, wait } from "@khonsu/core/tables";
 import { batchFromColumns } from "../batches/fitted.ts";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { Action, CreateTable, Definition, Dropping, Path } from "../parse/definition.ts";
 import { GivenBatch } from "../query/given.ts";
 import { type OpenPlan, openPlan } from "../query/open-plan.ts";
 import { openQuery } from "../query/open-query.ts";
 import { planStatement } from "../query/plan.ts";
+import { batchOfResult } from "../query/run-query.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { tableKeys, withCatalog } from "../tables/listing.ts";
@@ -133,7 +133,7 @@ async function rowsOfQuery(
     );
   }
   const {
-    plan: { tables },
+    plan: { tables, schema, isSchemaKnown },
     result,
   } = await openQuery(
     { get: async () => ({ engine, cache }) },
@@ -142,16 +142,16 @@ async function rowsOfQuery(
     { planned, given, keepsTimeUnits: false },
   );
   if (result === undefined) throw invalid("Syntax error: expected a query after AS");
-  const batches: RecordBatch[] = [];
-  for await (const batch of result) batches.push(batch);
-  const rows = batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
+  const rows = await batchOfResult(result);
   // The engine does not tell which of the columns with this type come from a NUMERIC without a precision.
   const hasExact =
     numericCasts(tokensOf(query), true).length > 0 ||
     tables.some(({ columns }) => columns.some(({ isExact }) => isExact));
-  const fields = rows.schema.fields.map((field) =>
-    hasExact && sqlTypeOf(field)?.includes(NUMERIC_TYPE) ? asExact(field) : field,
-  );
+  const fields = rows.schema.fields.map((own, i) => {
+    // The engine names an expression after its text, which may have got checks.
+    const field = isSchemaKnown ? own.clone({ name: schema.fields[i]!.name }) : own;
+    return hasExact && sqlTypeOf(field)?.includes(NUMERIC_TYPE) ? asExact(field) : field;
+  });
   return batchFromColumns(fields, rows.data.children, rows.numRows);
 }
 

@@ -1,6 +1,6 @@
 /** Runs the statements that name a sequence, as changes of the column that owns it. */
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { Action, Path, SequenceStatement } from "../parse/definition.ts";
 import { unsupported } from "../text/check-statement.ts";
 import { alterTable } from "./alter-table.ts";

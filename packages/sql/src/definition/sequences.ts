@@ -5,7 +5,7 @@
 import type { DefaultOptions } from "@khonsu/core";
 import { Field, Int64, Schema } from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { Path, SequenceOptions } from "../parse/definition.ts";
 import { listTables } from "../tables/catalog.ts";
 import { withCatalog } from "../tables/listing.ts";

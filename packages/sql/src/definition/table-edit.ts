@@ -8,7 +8,7 @@ import { nullColumn } from "@khonsu/core/internal";
 import { type IndexDefinition, NO_RULES, type TableDefinition } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchFromColumns } from "../batches/fitted.ts";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { hasHiddenKey, visibleFields } from "../tables/hidden-key.ts";
 import { nameOf } from "../tables/names.ts";

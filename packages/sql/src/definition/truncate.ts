@@ -1,7 +1,7 @@
 /** Runs TRUNCATE with RESTRICT or CASCADE. As in PostgreSQL, the action of a reference has no part in it. */
 import type { TableRules } from "@khonsu/core";
 import { NO_RULES, offeredInternalsOf } from "@khonsu/core/tables";
-import type { ChangeContext } from "../change/run-change.ts";
+import type { ChangeContext } from "../change/change-run.ts";
 import type { Path } from "../parse/definition.ts";
 import { refOf } from "../tables/names.ts";
 import { similarRef } from "../tables/similar-ref.ts";

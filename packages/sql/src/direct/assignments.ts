@@ -1,8 +1,9 @@
 /** The parts that INSERT, UPDATE and DELETE have in common. */
 import type { Field } from "@khonsu/core/apache-arrow";
 import type { Cell, CellRow, Cells } from "@khonsu/core/internal";
-import type { RowEdit } from "@khonsu/core/tables";
+import { type RowEdit, textOfCell } from "@khonsu/core/tables";
 import type { Assignments, NamedTable, Operand } from "../planner/statement.ts";
+import { isLonger, lengthOf } from "../values/text-length.ts";
 import { Compiler, type Constants, type Evaluate } from "./compiler.ts";
 import { NeedsEngine, UNCERTAIN } from "./needs-engine.ts";
 
@@ -26,14 +27,19 @@ export function assignerOf(
   const none = schemaOfRows.fields.map((): Cell | undefined => undefined);
   const values = Array.from(assignments, ([position, operand]) => {
     const { isNullable, isText, name } = columns[position]!;
-    if (isText) throw new NeedsEngine(`the type of the column ${name}`);
-    return { position, isNullable, value: compiler.cell(operand, schemaOfRows.fields[position]!) };
+    const field = schemaOfRows.fields[position]!;
+    const length = lengthOf(field);
+    if (isText || (length !== undefined && columns[position]!.type !== "VARCHAR"))
+      throw new NeedsEngine(`the type of the column ${name}`);
+    return { position, isNullable, length, value: compiler.cell(operand, field) };
   });
   return (row, constants) => {
     const cells = none.slice();
-    for (const { position, isNullable, value } of values) {
+    for (const { position, isNullable, length, value } of values) {
       const cell = value(row, constants);
       if (cell === null && !isNullable) throw UNCERTAIN;
+      if (length !== undefined && cell !== null && isLonger(textOfCell(cell as string), length))
+        throw UNCERTAIN;
       cells[position] = cell;
     }
     return cells;

@@ -1,12 +1,13 @@
 /** Evaluates an INSERT of VALUES, with its defaults and its conflict clause. */
-import { randomUUID } from "node:crypto";
 import type { Field } from "@khonsu/core/apache-arrow";
 import { type Cell, type CellRow, type Cells, withMissingCells } from "@khonsu/core/internal";
-import { type Flow, type IndexDefinition, type RowEdit, RuledTable, sqlDefaultOf } from "@khonsu/core/tables";
+import type { Flow, IndexDefinition, RowEdit } from "@khonsu/core/tables";
 import type { Assignments, Conflict, Insert, NamedTable } from "../planner/statement.ts";
+import { arbitersOf, resolveConflicts } from "../tables/conflicts.ts";
+import { defaultOf } from "../tables/defaults.ts";
 import { hasHiddenKey } from "../tables/hidden-key.ts";
-import { positionsIn, visibleConstraints } from "../tables/table-shape.ts";
-import { domainOf, sortReader, timeWriter } from "../values/cells.ts";
+import { positionsIn } from "../tables/table-shape.ts";
+import { domainOf, sortReader } from "../values/cells.ts";
 import { assignerOf, differIn, type Effect, returnerOf } from "./assignments.ts";
 import { Compiler, type Evaluate } from "./compiler.ts";
 import { NeedsEngine, ROWS_MAX, UNCERTAIN } from "./needs-engine.ts";
@@ -19,11 +20,12 @@ export type NewRow = (Cell | undefined)[];
 /** A constraint to which the conflict clause applies. */
 interface Arbiter {
   readonly index: IndexDefinition;
-  /** Undefined if a value is null or will be generated, since it then collides with none (SQ-14, SQ-18). */
-  identityOf(row: Cells): string | undefined;
+  /** Null if a value is null or will be generated. */
+  identityOf(row: Cells): string | null;
 }
 
 interface Resolution {
+  readonly action: Conflict["action"];
   readonly arbiters: readonly Arbiter[];
   /** Undefined for DO NOTHING. Both take the stored row followed by the new one. */
   readonly assign: Evaluate<NewRow> | undefined;
@@ -103,12 +105,12 @@ export class DirectInsert {
         count: proposed.length,
         affected: proposed.map(({ row }) => row),
       };
-    const { arbiters, assign, test, assignsUnique } = resolution;
+    const { action, arbiters, assign, test, assignsUnique } = resolution;
     if (assignsUnique && proposed.length > 1) throw UNCERTAIN;
     const identities = arbiters.map((arbiter) => proposed.map(({ row }) => arbiter.identityOf(row)));
     const stored = new Map<Input, CellRow>();
     for (const [i, { index }] of arbiters.entries()) {
-      const wanted = proposed.filter((_, at) => identities[i]![at] !== undefined);
+      const wanted = proposed.filter((_, at) => identities[i]![at] !== null);
       const found = yield* findRows(
         open!.cells!,
         index.name,
@@ -118,25 +120,21 @@ export class DirectInsert {
       for (let at = 0; at < found.length; at++)
         if (found[at] !== undefined) stored.set(wanted[at]!, found[at]!);
     }
+    const { kept, repeated } = resolveConflicts(action, identities, (at) => stored.has(proposed[at]!));
+    // What happens to such rows depends on whether they belong to one run.
+    if (repeated !== undefined) throw UNCERTAIN;
     const [updates, inserts, affected]: [RowEdit[], RowEdit[], Cells[]] = [[], [], []];
-    const taken = arbiters.map(() => new Set<string | undefined>());
-    for (const [at, input] of proposed.entries()) {
-      const [old, { row, constants }] = [stored.get(input), input];
-      const isRepeated = identities.some((own, i) => own[at] !== undefined && taken[i]!.has(own[at]));
-      if (assign === undefined && (isRepeated || old !== undefined)) continue;
-      // Which of such rows counts depends on the clause, and on whether they belong to one run.
-      if (isRepeated) throw UNCERTAIN;
-      for (const [i, own] of identities.entries()) taken[i]!.add(own[at]);
+    for (const at of kept) {
+      const [old, { row, constants }] = [stored.get(proposed[at]!), proposed[at]!];
       if (old === undefined) {
         inserts.push({ old, cells: row });
         affected.push(row);
         continue;
       }
       const both = old.concat(row);
-      // The engine refuses another key even in a row that the condition excludes.
+      if (test?.(both, constants) === false) continue;
       const cells = assign!(both, constants);
       if (differIn(old, cells, this.#key)) throw UNCERTAIN;
-      if (test?.(both, constants) === false) continue;
       updates.push({ old, cells });
       affected.push(withMissingCells(cells, old));
     }
@@ -154,27 +152,17 @@ export class DirectInsert {
 /** For each stored column that one of the rows omits, what gives it its value. */
 function defaultsOf(
   compiler: Compiler,
-  { columns, metadata, ref, schemaOfRows }: NamedTable,
+  table: NamedTable,
   rows: readonly Assignments[],
 ): readonly (Evaluate<Cell> | "sequence" | undefined)[] {
-  const { definition, schema } = metadata!;
-  const fillers = definition === undefined ? [] : RuledTable.of(ref.key!, schema, definition).fillers;
-  return schemaOfRows.fields.map((field, position) => {
-    const column = columns[position];
-    if (column === undefined) return () => randomUUID();
+  return table.schemaOfRows.fields.map((_, position) => {
     if (rows.every((row) => row.has(position))) return undefined;
-    if (column.rule?.kind === "now") {
-      // All times of a statement are the same.
-      const toCell = timeWriter(field);
-      if (toCell === undefined) throw new NeedsEngine(`the default of the column ${column.name}`);
-      return compiler.once(({ now }) => toCell(now));
-    }
-    const filler = fillers.find((each) => each.position === position);
-    if (filler !== undefined) return filler.sequence === undefined ? () => filler.make() : "sequence";
-    const cell = column.default === undefined ? null : sqlDefaultOf(field);
-    if (cell === undefined || column.isText || (cell === null && !column.isNullable))
-      throw new NeedsEngine(`no value for the column ${column.name}`);
-    return () => cell;
+    const [value, column] = [defaultOf(table, position), table.columns[position]];
+    if (value.kind === "sequence") return "sequence";
+    if (value.kind === "time") return compiler.once(({ now }) => value.make(now));
+    if (value.kind === "cell" && !column?.isText) return value.make;
+    if (value.kind === "null" && !column!.isText && column!.isNullable) return () => null;
+    throw new NeedsEngine(`no value for the column ${column!.name}`);
   });
 }
 
@@ -185,13 +173,8 @@ function resolutionOf(
 ): Resolution {
   const { constraints, schemaOfRows } = table;
   const positionsOf = (index: IndexDefinition) => positionsIn(schemaOfRows, index.on);
-  const isNamed = (index: IndexDefinition) =>
-    index.on.length === on.length && positionsOf(index).every((at) => on.includes(at));
-  const all = visibleConstraints(table);
-  const indexes =
-    action === "replace" ? all.slice(0, 1) : on.length > 0 ? all.filter(isNamed).slice(0, 1) : all;
-  if (indexes.length === 0 || (action !== "nothing" && indexes.length > 1))
-    throw new NeedsEngine("this ON CONFLICT");
+  const indexes = arbitersOf(table, action, on);
+  if (indexes === undefined) throw new NeedsEngine("this ON CONFLICT");
   const arbiters = indexes.map((index): Arbiter => {
     const positions = positionsOf(index);
     const fields = positions.map((at) => schemaOfRows.fields[at]!);
@@ -201,7 +184,7 @@ function resolutionOf(
       let identity = "";
       for (let i = 0; i < positions.length; i++) {
         const cell = row[positions[i]!];
-        if (cell === undefined || cell === null) return undefined;
+        if (cell === undefined || cell === null) return null;
         const text = String(readers[i]!(cell));
         identity += `${text.length}:${text}`;
       }
@@ -211,6 +194,7 @@ function resolutionOf(
   });
   const others = constraints.slice(1).flatMap(positionsOf);
   return {
+    action,
     arbiters,
     assign: action === "nothing" ? undefined : assignerOf(compiler, table, assignments),
     test: compiler.all(conditions),

@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { SqlError, type SqlErrorCode } from "../sql-error.ts";
 import { refusalIn } from "../values/exact-numeric.ts";
 import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
+import { macroRefusalIn } from "./macros.ts";
 import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
 
 /** The engine runs a query in each thread of Node's pool. */
@@ -184,6 +185,11 @@ export function aborted(signal: Pick<AbortSignal, "reason">): SqlError {
   return new SqlError("KHONSU_ABORTED", "The statement was cancelled", { cause: signal.reason });
 }
 
+export function rowIdRefused(): SqlError {
+  const remedy = "Stored rows have no such number: use the key, as in WHERE id IN (SELECT id … LIMIT 10).";
+  return new SqlError("KHONSU_SQL_UNSUPPORTED", `The pseudo-column rowid is not supported. ${remedy}`);
+}
+
 /** The error code for each of the engine's error classes. All others mean an invalid statement. */
 const CODES: Readonly<Record<string, SqlErrorCode>> = {
   "Out of Memory": "KHONSU_SQL_TOO_LARGE",
@@ -206,12 +212,14 @@ export function errorOf(fault: Fault): SqlError {
   // The other lines are a stack trace.
   if (isFatal(fault)) return new SqlError("KHONSU_SQL_ENGINE_FAILED", message.split("\n")[0]!);
   if (message.includes(NOT_LOADED)) return new ColumnNotLoaded();
+  if (/^Referenced column "rowid" not found|does not have a column named "rowid"/i.test(message))
+    return rowIdRefused();
   if (message.startsWith("memory exhausted") || message.startsWith("Max expression depth"))
     return new SqlError("KHONSU_SQL_TOO_LARGE", "The statement is nested too deeply", { position });
   // The other lines suggest settings of the engine, which users cannot change.
   const isMemory = type === "Out of Memory";
   const what = isMemory
     ? `The statement needs more memory than it may use: ${message.split("\n")[0]}`
-    : (refusalIn(message) ?? message);
+    : (refusalIn(message) ?? macroRefusalIn(message) ?? message);
   return new SqlError(CODES[type] ?? "KHONSU_SQL_INVALID", what, { position });
 }

@@ -26,12 +26,16 @@ export interface TreeNode {
   readonly upper?: TreeNode;
   readonly function_name?: string;
   readonly arguments?: readonly { readonly expression: TreeNode; readonly name?: string }[];
+  readonly catalog?: string;
+  readonly schema?: string;
   readonly order_bys?: TreeNode;
   readonly type_expr?: TreeNode;
   readonly type_name?: string;
   readonly subquery?: { readonly node: TreeNode };
   readonly subquery_type?: string;
   readonly comparison_type?: string;
+  readonly case_checks?: readonly { readonly when_expr: TreeNode; readonly then_expr: TreeNode }[];
+  readonly else_expr?: TreeNode;
 
   // The parts of FROM
   readonly column_name_alias?: readonly string[];
@@ -47,6 +51,7 @@ export interface TreeNode {
   readonly select_list?: readonly TreeNode[];
   readonly from_table?: TreeNode;
   readonly where_clause?: TreeNode;
+  readonly setop_type?: string;
   readonly sample?: object;
   readonly aggregate_handling?: string;
   readonly modifiers?: readonly TreeNode[];
@@ -77,7 +82,7 @@ export interface CommonTable {
 }
 
 /** The engine serializes only queries, but a change can be the WITH clause of one. */
-export const BEFORE_STATEMENT = "WITH statement AS (";
+const BEFORE_STATEMENT = "WITH statement AS (";
 
 /** @param text one statement, without a semicolon */
 export function asQuery(text: string): string {
@@ -86,6 +91,12 @@ export function asQuery(text: string): string {
 
 /** The statement in the tree of `asQuery`. Undefined if the engine has no tree for its kind. */
 export function statementIn(json: string): TreeNode | undefined {
-  const [statement] = (JSON.parse(json) as TreeNode).statements ?? [];
+  const tree: TreeNode = JSON.parse(json, json.includes('"sample":') ? keepDouble : undefined);
+  const [statement] = tree.statements ?? [];
   return statement && statement.node.cte_map!.map![0]!.value.query_node;
+}
+
+/** The size of a sample is a double, which the engine does not take back as an integer. */
+function keepDouble(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+  return typeof value === "number" && context!.source!.includes(".") ? JSON.rawJSON(context!.source!) : value;
 }

@@ -15,10 +15,10 @@ export interface Requests {
   readonly plan: PlanRequest;
   /** Binds a query, to find the columns of its result that have the type VARIANT. */
   readonly variants: PlanRequest;
-  /** Gives the complete parse tree of a statement that the engine has planned. */
+  /** Gives the complete parse tree of a statement. */
   readonly tree: { readonly text: string };
-  /** Summarizes the tree of such a statement, however long it is. */
-  readonly outline: OutlineRequest;
+  /** Gives the texts of queries. `trees` is a JSON array of their parse trees. */
+  readonly spell: { readonly trees: string };
   /** Runs statements that this package wrote. */
   readonly exec: { readonly sql: string };
   /** Adds rows to a table that `exec` has created. */
@@ -34,8 +34,6 @@ export interface Requests {
     readonly definition?: string | undefined;
     readonly parameters?: Uint8Array | undefined;
     readonly rows?: readonly InlineRows[] | undefined;
-    /** Statements that fill tables of `setup`. They run after `rows` are added. */
-    readonly fill?: string | undefined;
     /** Changes of cached tables that only this statement sees. It must be a query. */
     readonly patches?: readonly Patch[] | undefined;
   };
@@ -50,8 +48,7 @@ export interface Responses {
   readonly variants: readonly number[];
   /** As JSON, which `statementIn` reads. */
   readonly tree: string;
-  /** Undefined if the engine has no parse tree for this kind of statement. */
-  readonly outline: Outline | undefined;
+  readonly spell: readonly string[];
   readonly exec: undefined;
   readonly load: undefined;
   readonly patch: undefined;
@@ -128,51 +125,6 @@ export interface Scan {
   readonly schema: string;
   readonly name: string;
   readonly columns: readonly string[];
-}
-
-export interface OutlineRequest {
-  readonly text: string;
-  /** The names whose uses are wanted. */
-  readonly names: readonly string[];
-}
-
-/** What the parse tree says about a statement. */
-export interface Outline {
-  /** Whether a part of it is a change. */
-  readonly hasInnerChange: boolean;
-  /** Whether it runs a query that it has as text, which the tree does not show. */
-  readonly hasQueryText: boolean;
-  /** The highest `#n` that refers to the tables of a change; 0 if there is none. */
-  readonly highestPosition: number;
-  /** The tables that it reads, without their schemas. A name is empty if a function chooses the table. */
-  readonly tables: readonly string[];
-  readonly commonTables: readonly string[];
-  /** The names that it gives to columns, parameters of lambdas, and tables other than its target. */
-  readonly defined: readonly string[];
-  readonly uses: readonly NameUse[];
-}
-
-/** A name in an expression. */
-export interface NameUse {
-  /** `star` for `name.*`. */
-  readonly kind: "value" | "star";
-  readonly parts: readonly string[];
-  /** The offset in the statement, in UTF-16 code units. */
-  readonly position: number | undefined;
-  /** The tables of the innermost query or change around it. Empty within FROM or USING. */
-  readonly sources: readonly Source[];
-  /** The names that the select list of that query and the lambdas around it define. */
-  readonly aliases: readonly string[];
-  /** Whether it is in RETURNING. */
-  readonly isReturned: boolean;
-}
-
-export interface Source {
-  /** Its alias, or else its name. */
-  readonly name: string;
-  /** Set if it is a table or a common table expression, with its own column names. */
-  readonly table: readonly string[] | undefined;
-  readonly isTarget: boolean;
 }
 
 export interface Fault {

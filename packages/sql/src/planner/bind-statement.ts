@@ -1,8 +1,9 @@
 /** Translates the parse tree of a statement that the engine has accepted. */
 import type { TreeNode } from "../engine/parse-tree.ts";
 import { foldedName, isSameName } from "../text/clauses.ts";
-import { callOf, ExpressionBinder, isPlainSelect, isTimeName, type Scope } from "./bind-expression.ts";
+import { callOf, ExpressionBinder, isTimeName, type Scope } from "./bind-expression.ts";
 import { SourceList, tableNamed } from "./bind-sources.ts";
+import { changeIn, targetOf, valuesListOf } from "./change.ts";
 import { LiteralList } from "./literal-list.ts";
 import {
   type Assignments,
@@ -29,12 +30,6 @@ const CLAUSES: Readonly<Record<string, string>> = {
   from_table: "FROM",
   using_clauses: "USING",
   DISTINCT_MODIFIER: "DISTINCT",
-};
-
-const ACTIONS: Readonly<Record<string, Conflict["action"]>> = {
-  NOTHING: "nothing",
-  UPDATE: "update",
-  REPLACE: "replace",
 };
 
 /** Ends the translation of an action. */
@@ -194,14 +189,11 @@ export class StatementBinder {
       "table schema table_ref columns column_order default_values select_statement on_conflict_info";
     only(node, "cte_map", "returning_list", ...members.split(" "));
     const source = node.select_statement?.node;
-    const isValues = source === undefined || (isPlainSelect(source) && isStar(source.select_list!));
-    const values = source === undefined ? [[]] : source.from_table?.values;
-    if (!isValues || values === undefined || node.column_order !== "INSERT_BY_POSITION")
+    const values = source === undefined ? [[]] : valuesListOf(source);
+    if (values === undefined || node.column_order !== "INSERT_BY_POSITION")
       throw new NotUnderstood("INSERT from a query");
     const list = this.#newList();
-    const { qualified_name: name } = node;
-    if (!list.add(node.table_ref ?? { type: "BASE_TABLE", ...(name && { qualified_name: name }) }))
-      throw new NotUnderstood("this name of a table");
+    if (!list.add(targetOf(node))) throw new NotUnderstood("this name of a table");
     const { table } = list.sources[0]!;
     const positions =
       node.columns === undefined ? [...table.columns.keys()] : positionsOf(node.columns, list);
@@ -215,14 +207,15 @@ export class StatementBinder {
         ),
     );
     const output = this.#returned(node, list);
-    const conflict = node.on_conflict_info && this.#conflict(node.on_conflict_info, list, positions);
+    const conflict = node.on_conflict_info && this.#conflict(node, list, positions);
     return { kind: "insert", table, rows, conflict, output };
   }
 
   /** @param listed the positions of the columns that the INSERT lists */
-  #conflict(node: TreeNode, list: SourceList, listed: readonly number[]): Conflict {
+  #conflict(root: TreeNode, list: SourceList, listed: readonly number[]): Conflict {
+    const node = root.on_conflict_info!;
     only(node, "action_type", "indexed_columns", "set_info");
-    const action = ACTIONS[node.action_type!];
+    const action = changeIn(root)!.onConflict;
     if (action === undefined) throw new NotUnderstood("this ON CONFLICT");
     const on = positionsOf(node.indexed_columns ?? [], list);
     list.addExcluded();
@@ -251,10 +244,6 @@ export class StatementBinder {
 function only(node: TreeNode, ...handled: readonly string[]): void {
   const other = otherMember(node, ...handled);
   if (other !== undefined) throw new NotUnderstood(CLAUSES[other] ?? `a part of the kind ${other}`);
-}
-
-function isStar([first, other]: readonly TreeNode[]): boolean {
-  return other === undefined && first!.class === "STAR" && !otherMember(first!);
 }
 
 /** Those of columns of the first source. */

@@ -3,6 +3,7 @@
  * engine understands is `Unknown`.
  */
 import { DataType, type Field } from "@khonsu/core/apache-arrow";
+import type { ConflictAction } from "../tables/conflicts.ts";
 import type { TableName, TableRef } from "../tables/names.ts";
 import type { TableShape } from "../tables/table-shape.ts";
 import { type Scalar, timeOf, valueTypeOf } from "../values/scalar.ts";
@@ -109,7 +110,7 @@ export interface Insert {
 }
 
 export interface Conflict {
-  readonly action: "nothing" | "update" | "replace";
+  readonly action: ConflictAction;
   /** The positions of the columns of its constraint. Empty if it names none. */
   readonly on: readonly number[];
   readonly assignments: Assignments;

@@ -2,6 +2,7 @@
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import type { Runs } from "../direct/runs.ts";
 import { type Parameters, parameterRow, valuesOf } from "../parameters.ts";
+import { checkPatternValues } from "../planner/like-patterns.ts";
 import { argumentAt, argumentOf } from "../values/argument.ts";
 import type { Plan } from "./plan.ts";
 
@@ -10,6 +11,11 @@ export interface Given {
   batch(plan: Plan): RecordBatch | undefined;
   /** For the planner's routes. Undefined if only the engine can tell what happens. @throws as `batch` */
   runs(plan: Plan): Runs | undefined;
+}
+
+function checked({ patterns }: Plan, values: RecordBatch | undefined): RecordBatch | undefined {
+  if (patterns !== undefined && values !== undefined) checkPatternValues(patterns, values);
+  return values;
 }
 
 /** The statement runs once for each row. */
@@ -22,8 +28,8 @@ export class GivenBatch implements Given {
     this.#signal = signal;
   }
 
-  batch(): RecordBatch | undefined {
-    return this.#batch;
+  batch(plan: Plan): RecordBatch | undefined {
+    return checked(plan, this.#batch);
   }
 
   runs({ parameters, route: { literals } }: Plan): Runs | undefined {
@@ -47,7 +53,7 @@ export class GivenValues implements Given {
   }
 
   batch(plan: Plan): RecordBatch | undefined {
-    return parameterRow(plan, this.#values);
+    return checked(plan, parameterRow(plan, this.#values));
   }
 
   runs(plan: Plan): Runs | undefined {

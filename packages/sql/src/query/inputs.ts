@@ -23,8 +23,6 @@ export interface Inputs {
   readonly definition?: string | undefined;
   /** A few rows that are sent with the statement instead of being cached. `setup` creates their tables. */
   readonly rows?: readonly InlineRows[] | undefined;
-  /** Statements that run after `setup`, on every execution. */
-  readonly fill?: string | undefined;
   /** Changes of the cached tables that only this statement sees. */
   readonly patches?: readonly Patch[] | undefined;
   release(): void;
@@ -56,7 +54,13 @@ interface InputOptions {
   readonly within?: (table: PlannedTable) => PartitionFilter | undefined;
   /** Rows that replace some of the tables. */
   readonly given?: ReadonlyMap<TableRef, RecordBatch> | undefined;
+  /** The rows that a change looks at. Its query finds them in the view `TARGET`, with their positions. */
+  readonly target?: { readonly table: PlannedTable; readonly value: TableValue } | undefined;
 }
+
+export const TARGET: string = quotedName("khonsu:target");
+/** The last column of `TARGET`. */
+export const POSITION: string = quotedName("khonsu:position");
 
 /**
  * Loads the tables into the engine, and returns the SQL that exposes them as views.
@@ -67,7 +71,7 @@ export async function openInputs(
   cache: TableCache,
   snapshot: Snapshot,
   tables: readonly PlannedTable[],
-  { isQuery, within, given }: InputOptions,
+  { isQuery, within, given, target }: InputOptions,
 ): Promise<Inputs | undefined> {
   const leases: Lease[] = [];
   const release = () => {
@@ -79,12 +83,13 @@ export async function openInputs(
     for (const table of tables.toSorted((a, b) => isGiven(a) - isGiven(b))) {
       const { columns, needed } = table;
       const rows = given?.get(table.ref);
+      const value = table === target?.table ? target.value : rows && valueOfRows(rows);
       // A transaction of the engine cannot both take rows and patch the copy of another table (SQ-15).
-      const lease = await (rows === undefined
+      const lease = await (value === undefined
         ? leaseAll(cache, snapshot, table, isQuery && hasOneName(table, tables), within?.(table))
         : leases.some(({ patches }) => patches?.length)
-          ? cache.lease(valueOfRows(rows), columns, needed)
-          : cache.leaseOnce(valueOfRows(rows), columns, needed, `khonsu:rows:${leases.length}`));
+          ? cache.lease(value, columns, needed)
+          : cache.leaseOnce(value, columns, needed, `khonsu:rows:${leases.length}`));
       if (lease === undefined) {
         release();
         return undefined;
@@ -93,6 +98,7 @@ export async function openInputs(
       setup.push(
         `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS ${viewOf(table, lease)};`,
       );
+      if (table === target?.table) setup.push(`CREATE VIEW ${TARGET} AS ${viewOf(table, lease, true)};`);
     }
     const patches = leases.flatMap((lease) => lease.patches ?? []);
     return {
@@ -131,7 +137,7 @@ async function leaseAll(
 }
 
 /** All columns under their names. Reading one that the engine does not have fails the statement (SQ-1). */
-function viewOf({ columns, raw }: PlannedTable, lease: Lease): string {
+function viewOf({ columns, raw }: PlannedTable, lease: Lease, hasPosition = false): string {
   // Columns of one type share a failing expression, because the engine takes 0.1 ms for each on every run.
   const aliases = new Map<string, string>();
   const named = columns.map((column, i) => {
@@ -141,5 +147,9 @@ function viewOf({ columns, raw }: PlannedTable, lease: Lease): string {
     return `${aliases.get(value)} AS ${quotedName(column.name)}`;
   });
   const values = Array.from(aliases, ([value, alias]) => `${value} AS ${alias}`);
+  if (hasPosition) {
+    values.push(`${lease.position} AS ${POSITION}`);
+    named.push(POSITION);
+  }
   return `SELECT ${named.join(", ")} FROM (SELECT ${values.join(", ")} FROM ${lease.source})`;
 }

@@ -4,22 +4,24 @@ import type { NamedTable } from "../planner/statement.ts";
 import { SqlError } from "../sql-error.ts";
 import { keyNameOf } from "../tables/rule-text.ts";
 import { positionsIn, visibleConstraints } from "../tables/table-shape.ts";
-import { isName, isSameName, outermost } from "../text/clauses.ts";
-import { conflictIndex } from "../text/conflict-clause.ts";
+import { insertedNameIndex, isName, isSameName, outermost } from "../text/clauses.ts";
 import type { Edit } from "../text/edits.ts";
-import { isWord, type Token } from "../text/tokens.ts";
+import { isWord, nameAt, type Token } from "../text/tokens.ts";
 import { quotedName } from "../values/quote.ts";
+
+const PHRASE = ["on", "conflict", "on", "constraint"];
 
 /** Undefined if the statement names no constraint. @throws SqlError */
 export async function constraintColumns(
   tokens: readonly Token[],
-  target: () => Promise<NamedTable>,
+  findTable: (path: readonly string[]) => Promise<NamedTable>,
 ): Promise<Edit | undefined> {
   const top = outermost(tokens);
-  const at = conflictIndex(top);
-  const [on, word, name] = top.slice(at + 2);
-  if (at < 0 || !isWord(on, "on") || !isWord(word, "constraint") || !isName(name)) return undefined;
-  const table = await target();
+  const at = top.findIndex((_, i) => PHRASE.every((word, j) => isWord(top[i + j], word)));
+  const [on, , name] = top.slice(at + 2);
+  const nameIndex = at < 0 ? -1 : insertedNameIndex(tokens);
+  if (nameIndex < 0 || !isName(name)) return undefined;
+  const table = await findTable(nameAt(tokens, nameIndex).parts);
   const { columns, ref, schemaOfRows } = table;
   const found = visibleConstraints(table).find((each) =>
     isSameName(each.name || keyNameOf(ref.key!, schemaOfRows), name.text),

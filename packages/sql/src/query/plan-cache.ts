@@ -50,7 +50,7 @@ export class PlanCache {
     const similar = form && this.#plans.get(form.text);
     const literals = similar?.route.readLiterals?.(form!.literals);
     if (literals === undefined) return undefined;
-    const plan = withLiterals(this.#keep(form!.text, similar!), text, tokens, literals);
+    const plan = withLiterals(this.#keep(form!.text, similar!), text, literals);
     // A text without parameters is unlikely to come again.
     return plan.parameters.fields.length > 0 ? this.#keep(text, plan) : plan;
   }

@@ -6,41 +6,46 @@ import { isKhonsuError } from "@khonsu/core";
 import { Schema } from "@khonsu/core/apache-arrow";
 import { schemaFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { PlanRequest, StatementKind } from "../engine/protocol.ts";
+import { statementIn, type TreeNode } from "../engine/parse-tree.ts";
+import type { PlanRequest, PlanResponse, Scan, StatementKind } from "../engine/protocol.ts";
 import type { ParameterUse } from "../parameters.ts";
 import type { Definition } from "../parse/definition.ts";
 import { parseDefinition } from "../parse/parse-definition.ts";
+import { type Change, changeIn, hasInnerChange, namesTargetAgain } from "../planner/change.ts";
+import { checkPatterns, type PatternParameters } from "../planner/like-patterns.ts";
+import { ROWID, refuseRowIds } from "../planner/row-ids.ts";
+import { type SelectedColumn, selectedColumns } from "../planner/selected-columns.ts";
 import type { NamedTable } from "../planner/statement.ts";
 import { SqlError } from "../sql-error.ts";
 import { INFORMATION, isSame, LIST, nameIn } from "../tables/names.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { visibleConstraints } from "../tables/table-shape.ts";
-import { changeTarget, withNullParameters } from "../text/change-target.ts";
 import {
   checkSize,
   checkStatement,
   checkText,
+  checkTreeSize,
   explainedIndex,
   isShowTables,
   needsKey,
+  unsupported,
 } from "../text/check-statement.ts";
-import { type Edit, edited, positionBefore } from "../text/edits.ts";
+import { isName, isSameName, withoutEnd } from "../text/clauses.ts";
+import { type Edit, edited, positionBefore, withNullParameters } from "../text/edits.ts";
 import { lockingClauses } from "../text/locking-clauses.ts";
 import { numericCasts } from "../text/numeric-casts.ts";
-import { inEngineSpelling } from "../text/postgres-spelling.ts";
-import { storedParameters } from "../text/stored-parameters.ts";
-import { hasQueryFunction } from "../text/target-use.ts";
+import { floatCasts, inEngineSpelling, withoutOrReplace } from "../text/postgres-spelling.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "../text/tokens.ts";
 import type { Scalar } from "../values/scalar.ts";
-import { checkedOutline } from "./check-meaning.ts";
 import { describeRoute, EXPLAIN_SCHEMA } from "./explain.ts";
 import { findDurations } from "./find-durations.ts";
 import { addNamedTables, emptyTables, findTable, missingName } from "./find-tables.ts";
 import { constraintColumns } from "./named-constraint.ts";
-import { asTarget, scansAgain, whole, withScans } from "./needed-columns.ts";
+import { scansAgain, whole, withScans } from "./needed-columns.ts";
+import { parameterUseOf } from "./parameter-types.ts";
 import type { PlannedTable, PlannedTarget } from "./planned-table.ts";
 import { ENGINE_ONLY, type Route, routeOf } from "./route.ts";
-import { scratchForm } from "./scratch-form.ts";
+import { guardedQuery } from "./speller.ts";
 
 export interface Plan extends ParameterUse {
   /** The statement as the caller has written it. */
@@ -53,6 +58,11 @@ export interface Plan extends ParameterUse {
   readonly isSchemaKnown: boolean;
   /** The positions of the result's intervals that are stored durations. */
   readonly durations?: readonly number[] | undefined;
+  /** For a query on one table with times: the columns of the table that its result has unchanged. */
+  readonly selected?: readonly (SelectedColumn | undefined)[] | undefined;
+  /** Set if a pattern of LIKE has parameters. */
+  readonly patterns?: PatternParameters | undefined;
+  /** The target of a change comes first. */
   readonly tables: readonly PlannedTable[];
   /** The target table of a change. */
   readonly target: PlannedTarget | undefined;
@@ -111,7 +121,7 @@ export async function planStatement(
       isSchemaKnown: true,
       parameters,
       untyped: inner?.untyped ?? [],
-      stored: [],
+      stored: new Map(),
       tables: [],
       target: undefined,
       route: ENGINE_ONLY,
@@ -121,89 +131,183 @@ export async function planStatement(
   checkStatement(tokens);
   const explained = await explainedPlan(engine, snapshot, text, tokens, signal);
   if (explained?.explanation?.isAlone) return explained;
-  const target = changeTarget(text, tokens);
-  const casts = numericCasts(tokens, isStored || target !== undefined);
-  if (casts.length > 0) return planWith(casts);
-  const constraint = target && (await constraintColumns(tokens, () => findTable(snapshot, target.parts)));
+  const constraint = await constraintColumns(tokens, (path) => findTable(snapshot, path));
   if (constraint !== undefined) return planWith([constraint]);
-  const suffix = target?.returning === undefined ? "" : ` RETURNING ${target.returning}`;
+  const root = await treeIfNeeded(engine, text, tokens, signal);
+  const change = root && changeIn(root);
+  const storesValues = isStored || change !== undefined;
+  const casts = numericCasts(tokens, storesValues);
+  if (casts.length > 0) return planWith(casts);
+  const floats = storesValues ? floatCasts(tokens) : [];
+  if (floats.length > 0) return planWith(floats);
+  if (root !== undefined && hasInnerChange(root))
+    throw unsupported(
+      "A change inside WITH",
+      "Run each change as a statement of its own, in one transaction.",
+    );
+  const bound = await bind(engine, snapshot, { text, tokens, change }, signal);
+  if (change === undefined && (bound.response.kind !== "query" ? isChangeKind(bound) : beginsChange(tokens)))
+    throw unsupported(
+      "PIVOT without a list of values in a change",
+      "List them, as in ON city IN ('Lima', 'Oslo').",
+    );
+  const plan = await planBound(engine, bound, root, signal);
+  // The values of CREATE TABLE AS are stored too, so its query gets the checks of a change (SQ-27).
+  const guarded =
+    isStored && root !== undefined ? await guardedQuery(engine, root, plan.tables, signal) : undefined;
+  return { ...plan, text: guarded ?? text, explanation: explained?.explanation };
+}
+
+/** The tree takes hundreds of bytes for each token. A longer query goes to the engine without one. */
+const TREE_TOKENS_MAX = 50_000;
+const VERBS = ["insert", "update", "delete"];
+
+function beginsChange(tokens: readonly Token[]): boolean {
+  return isWord(tokens[0], ...VERBS);
+}
+
+function isChangeKind({ response }: Bound): boolean {
+  return VERBS.includes(response.kind);
+}
+
+/** Undefined if the engine has no tree for the statement, such as for one with a syntax error. */
+export async function treeOf(
+  engine: Engine,
+  text: string,
+  signal: AbortSignal | undefined,
+): Promise<TreeNode | undefined> {
+  const end = withoutEnd(tokensOf(text)).at(-1)?.end;
+  return statementIn(await engine.call("tree", { text: text.slice(0, end) }, signal));
+}
+
+/** A long statement is parsed only if it may be a change, or may have to be refused for its meaning. */
+async function treeIfNeeded(
+  engine: Engine,
+  text: string,
+  tokens: readonly Token[],
+  signal: AbortSignal | undefined,
+): Promise<TreeNode | undefined> {
+  const needsLook = (token: Token) =>
+    isWord(token, ...VERBS, "like", "ilike") || (isName(token) && isSameName(token.text, ROWID));
+  if (tokens.length > TREE_TOKENS_MAX && !tokens.some(needsLook)) return undefined;
+  checkTreeSize(tokens);
+  return treeOf(engine, text, signal);
+}
+
+interface Written {
+  readonly text: string;
+  readonly tokens: readonly Token[];
+  readonly change: Change | undefined;
+}
+
+/** A statement that the engine has accepted. */
+interface Bound extends Written {
+  readonly request: PlanRequest;
+  readonly response: Exclude<PlanResponse, { readonly missing: unknown }>;
+  readonly found: readonly NamedTable[];
+}
+
+/** Has the engine bind the statement, and looks up each table that it misses. */
+async function bind(
+  engine: Engine,
+  snapshot: Snapshot,
+  written: Written,
+  signal: AbortSignal | undefined,
+): Promise<Bound> {
+  const { tokens, change } = written;
+  const text = change?.onConflict === "replace" ? withoutOrReplace(written.text, tokens) : written.text;
+  const needsConstraints = change?.onConflict === "nothing" || change?.onConflict === "update";
   const found: NamedTable[] = [];
-  for (;;) {
-    const request = {
-      setup: emptyTables(found, target?.resolves === true),
-      text: target ? target.text + suffix : text,
-      returns: suffix !== "",
-    };
-    const response = await engine.call("plan", request, signal);
-    if (!("missing" in response)) {
-      const { kind, scans, isSchemaKnown, untyped } = response;
-      const parameters = schemaFrom(response.parameters);
-      // The plan is made with null for each parameter, which removes the expressions around them.
-      const isPlanComplete = target === undefined && parameters.fields.length === 0;
-      const names = isPlanComplete ? [] : tokens.map((token) => token.text);
-      // TRY would turn the failure of a column that is not loaded into null (SQ-1).
-      const mayHideFailure = hasQueryFunction(tokens) || tokens.some(({ text }) => /^try$/i.test(text));
-      const isReadAgain = target !== undefined && scansAgain(target, scans ?? []);
-      const tables = found.map((table) =>
-        target !== undefined && isSame(table, nameIn(target.parts))
-          ? isReadAgain
-            ? whole(table)
-            : asTarget(table, target, tokens)
-          : scans === undefined || (!isPlanComplete && mayHideFailure)
-            ? whole(table)
-            : withScans(table, scans, names),
-      );
-      const targetTable = target && tables.find((table) => isSame(table, nameIn(target.parts)));
-      const needsNames = target?.kind === "upsert" || targetTable?.columns.some(({ isExact }) => isExact);
-      const listed =
-        target?.namingQuery === undefined || !needsNames
-          ? target?.listed
-          : (await planStatement(engine, snapshot, target.namingQuery, signal)).schema.names.map(String);
-      const own = targetTable && { ...target!, listed, table: targetTable, isReadAgain };
-      const outline = await checkedOutline(engine, { text, tables, target: own }, tokens, signal);
-      const form = own && outline && (await scratchForm(engine, own, tables, outline, signal));
-      const schema = schemaFrom(response.schema);
-      const result =
-        untyped.length === 0
-          ? isSchemaKnown
-            ? schema
-            : undefined
-          : await resultWithNulls(engine, request, signal);
-      const accepted = { text, tables, target: own, parameters, untyped, result };
-      const route = isWord(tokens[0], "explain")
-        ? ENGINE_ONLY
-        : await routeOf(engine, accepted, tokens, signal);
-      return {
-        given: text,
-        text,
-        kind: kind === "query" && target !== undefined ? "other" : kind,
-        // The result of a direct statement depends on no parameter.
-        schema: route.direct ? result! : schema,
-        durations: kind === "query" ? await findDurations(engine, text, tables, schema, signal) : undefined,
-        isSchemaKnown: isSchemaKnown || route.direct !== undefined,
-        parameters,
-        untyped,
-        stored: target === undefined || target.kind === "delete" ? [] : storedParameters(tokens),
-        tables,
-        route,
-        explanation: explained?.explanation,
-        target: own && { ...own, form },
-      };
+  for (let parts = change?.path; ;) {
+    if (parts !== undefined) {
+      const table = await findTable(snapshot, parts);
+      if (needsConstraints && found.length === 0 && visibleConstraints(table).length === 0)
+        throw new SqlError("KHONSU_SQL_INVALID", needsKey("ON CONFLICT or OR IGNORE").message);
+      found.push(table);
+      if (found.length === TABLES_BEFORE_GUESS) await addNamedTables(snapshot, tokens, found);
     }
-    const parts = missingName(tokens, response.missing) ?? target?.parts;
-    if (parts === undefined || found.some((table) => isSame(table, nameIn(parts)))) {
+    const request = { setup: emptyTables(found, needsConstraints), text, returns: change?.returns };
+    const response = await engine.call("plan", request, signal);
+    if (!("missing" in response)) return { ...written, request, response, found };
+    const missing = missingName(tokens, response.missing);
+    if (missing === undefined || found.some((table) => isSame(table, nameIn(missing))))
       throw new SqlError(
         "KHONSU_SQL_INVALID",
         "The statement names a table in a way that cannot be followed",
       );
-    }
-    const table = await findTable(snapshot, parts);
-    if (target?.resolves && isSame(table, nameIn(target.parts)) && visibleConstraints(table).length === 0)
-      throw new SqlError("KHONSU_SQL_INVALID", needsKey("ON CONFLICT or OR IGNORE").message);
-    found.push(table);
-    if (found.length === TABLES_BEFORE_GUESS) await addNamedTables(snapshot, tokens, found);
+    parts = missing;
   }
 }
+
+async function planBound(
+  engine: Engine,
+  bound: Bound,
+  root: TreeNode | undefined,
+  signal: AbortSignal | undefined,
+): Promise<Plan> {
+  const { text, tokens, change, request, response } = bound;
+  const { kind, isSchemaKnown } = response;
+  const inferred = { parameters: schemaFrom(response.parameters), untyped: response.untyped };
+  const { tables, target } = tablesOf(bound, root, inferred.parameters.fields.length > 0);
+  if (root !== undefined && tokens.some((token) => isSameName(token.text, ROWID))) refuseRowIds(root, tables);
+  const patterns = root && checkPatterns(root, inferred.parameters.names.map(String), change !== undefined);
+  const use = await parameterUseOf(engine, inferred, root, target?.table.columns, signal);
+  const schema = schemaFrom(response.schema);
+  const known = isSchemaKnown ? schema : undefined;
+  const result = inferred.untyped.length === 0 ? known : await resultWithNulls(engine, request, signal);
+  const route = isWord(tokens[0], "explain")
+    ? ENGINE_ONLY
+    : routeOf({ ...use, text, tables, target, result }, root, tokens);
+  const [table, other] = tables;
+  const hasUnits =
+    kind === "query" && other === undefined && table?.columns.some(({ unit }) => unit !== undefined);
+  return {
+    ...use,
+    given: text,
+    text,
+    kind: change === undefined ? kind : change.kind,
+    // The result of a direct statement depends on no parameter.
+    schema: route.direct ? result! : schema,
+    isSchemaKnown: isSchemaKnown || route.direct !== undefined,
+    durations: kind === "query" ? await findDurations(engine, text, tables, schema, signal) : undefined,
+    selected: root !== undefined && hasUnits ? selectedColumns(root, table!) : undefined,
+    patterns,
+    tables,
+    target,
+    route,
+  };
+}
+
+/** The tables of a statement with the columns that the engine gets (SQ-1). The target comes first. */
+function tablesOf(
+  { tokens, change, found, response: { scans } }: Bound,
+  root: TreeNode | undefined,
+  hasParameters: boolean,
+): Pick<Plan, "tables" | "target"> {
+  // The plan is made with null for each parameter, which removes the expressions around them.
+  const isPlanComplete = change === undefined && !hasParameters;
+  const names = isPlanComplete ? [] : tokens.map((token) => token.text);
+  const hasQueryText = names.some((name) => QUERY_FUNCTIONS.includes(name.toLowerCase()));
+  // TRY would turn the failure of a column that is not loaded into null.
+  const needsAll = hasQueryText || names.some((name) => /^try$/i.test(name));
+  const read = (table: NamedTable, own: readonly Scan[] | undefined) =>
+    own === undefined || needsAll ? whole(table) : withScans(table, own, names);
+  if (change === undefined) return { tables: found.map((table) => read(table, scans)), target: undefined };
+  const isReadAgain =
+    namesTargetAgain(root!) || (scans === undefined ? hasQueryText : scansAgain(change, scans));
+  // The engine's plan for the change itself may scan columns that its query does not.
+  const table = {
+    ...read(found[0]!, isReadAgain ? scans : []),
+    isRead: isReadAgain || change.kind !== "insert",
+  };
+  return {
+    tables: [table, ...found.slice(1).map((each) => read(each, scans))],
+    target: { ...change, table, isReadAgain },
+  };
+}
+
+/** Functions that take a query or the name of a table as text. */
+const QUERY_FUNCTIONS = ["query", "query_table", "json_execute_serialized_sql"];
 
 /**
  * The engine stops binding a statement at a parameter whose type it cannot infer, such as that of `= ANY(?)`.
@@ -215,7 +319,7 @@ async function resultWithNulls(
   request: PlanRequest,
   signal: AbortSignal | undefined,
 ): Promise<Schema | undefined> {
-  const text = withNullParameters(request.text, tokensOf(request.text));
+  const text = withNullParameters(request.text);
   try {
     const response = await engine.call("plan", { ...request, text }, signal);
     return "missing" in response || !response.isSchemaKnown ? undefined : schemaFrom(response.schema);
@@ -227,14 +331,8 @@ async function resultWithNulls(
 }
 
 /** The plan for a text that differs only in its literals, which its route has read. */
-export function withLiterals(
-  plan: Plan,
-  text: string,
-  tokens: readonly Token[],
-  literals: readonly Scalar[],
-): Plan {
-  const target = plan.target && { ...changeTarget(text, tokens)!, table: plan.target.table };
-  return { ...plan, given: text, text, route: { ...plan.route, literals }, target };
+export function withLiterals(plan: Plan, text: string, literals: readonly Scalar[]): Plan {
+  return { ...plan, given: text, text, route: { ...plan.route, literals } };
 }
 
 /** The plan that describes the route of a statement after a plain EXPLAIN. Undefined for any other text. */
@@ -248,7 +346,7 @@ async function explainedPlan(
   const first = explainedIndex(tokens) === 1 ? tokens[1] : undefined;
   if (first === undefined) return undefined;
   const inner = await planStatement(engine, snapshot, text.slice(first.start).padStart(text.length), signal);
-  // The engine's plan would not be the one that runs, and for a change it is one of a scratch table.
+  // The engine's plan would not be the one that runs, and it never runs a change.
   const isAlone = inner.route.direct !== undefined || inner.kind !== "query";
   const explanation = { text: describeRoute(inner.route, inner.tables), isAlone };
   const result = {
@@ -278,6 +376,6 @@ const SHOW_TABLES = `SELECT * FROM ${LIST} ORDER BY ALL`;
 
 /** The plan with every column of every table, for a statement that has read more than was planned. */
 export function withAllColumns(plan: Plan): Plan {
-  const tables = plan.tables.map((table) => (table === plan.target?.table ? table : whole(table)));
-  return { ...plan, tables };
+  const tables = plan.tables.map(whole);
+  return { ...plan, tables, target: plan.target && { ...plan.target, table: tables[0]! } };
 }

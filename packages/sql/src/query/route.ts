@@ -9,18 +9,16 @@ import { DirectSelect } from "../direct/direct-select.ts";
 import { KeyedRows } from "../direct/keyed-rows.ts";
 import { NeedsEngine } from "../direct/needs-engine.ts";
 import { PartitionFinder } from "../direct/partition-finder.ts";
-import type { Engine } from "../engine/engine.ts";
-import { statementIn } from "../engine/parse-tree.ts";
+import type { TreeNode } from "../engine/parse-tree.ts";
 import { notUnderstood, StatementBinder } from "../planner/bind-statement.ts";
 import type { LiteralReader } from "../planner/literal-list.ts";
 import { firstRowLookupsOf, partitionLookupsOf, stepsOf } from "../planner/reading.ts";
 import type { NamedTable, Statement } from "../planner/statement.ts";
 import type { TableRef } from "../tables/names.ts";
-import { withoutEnd } from "../text/clauses.ts";
 import { formOf } from "../text/literals.ts";
 import type { Token } from "../text/tokens.ts";
 import type { Scalar } from "../values/scalar.ts";
-import { isInsert, type PlannedTable, type PlannedTarget, positionsOf } from "./planned-table.ts";
+import { type PlannedTable, type PlannedTarget, positionsOf } from "./planned-table.ts";
 
 export type Direct = DirectSelect | DirectModify | DirectInsert;
 
@@ -52,32 +50,22 @@ interface Accepted {
   readonly result: Schema | undefined;
 }
 
-/** The tree takes hundreds of bytes for each token. */
-const TOKENS_MAX = 50_000;
-
 export const ENGINE_ONLY: Route = { partitions: new Map(), expected: new Map(), inferred: [], literals: [] };
 
-/** @param plan a statement that the engine has accepted */
-export async function routeOf(
-  engine: Engine,
-  plan: Accepted,
-  tokens: readonly Token[],
-  signal: AbortSignal | undefined,
-): Promise<Route> {
+/**
+ * @param plan a statement that the engine has accepted
+ * @param tree undefined if the engine has none for the statement, or was not asked for that of a long query
+ */
+export function routeOf(plan: Accepted, tree: TreeNode | undefined, tokens: readonly Token[]): Route {
   const { tables, target, text } = plan;
   if (!tables.some(({ metadata }) => metadata !== undefined))
     return { ...ENGINE_ONLY, obstacle: "no stored table" };
-  if (tokens.length > TOKENS_MAX) return { ...ENGINE_ONLY, obstacle: `more than ${TOKENS_MAX} tokens` };
-  const tree = statementIn(
-    await engine.call("tree", { text: text.slice(0, withoutEnd(tokens).at(-1)!.end) }, signal),
-  );
   const binder = new StatementBinder(tables, plan.parameters.names.map(String));
   const statement =
-    tree === undefined ? notUnderstood("a form that has no parse tree") : binder.statement(tree);
+    tree === undefined ? notUnderstood("no parse tree, for its form or its length") : binder.statement(tree);
   // The target of an INSERT is read for its conflicts too, and an UPDATE can lose a key or read it unseen.
   const needsAllRows = (table: NamedTable) =>
-    table === target?.table &&
-    (isInsert(target) || target.isReadAgain === true || target.kind === "truncate");
+    table === target?.table && (target.kind === "insert" || target.isReadAgain);
   const confined = statement.confined.filter((table) => !needsAllRows(table));
   const partitions = new Map(
     confined.flatMap((table) => finderOf(table, partitionLookupsOf(statement, table))),

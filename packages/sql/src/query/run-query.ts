@@ -1,6 +1,8 @@
 /** Runs a statement in the engine and streams its rows, with backpressure. */
 
+import { concatBatches } from "@khonsu/core";
 import type { RecordBatch, Schema } from "@khonsu/core/apache-arrow";
+import { emptyBatchOf } from "@khonsu/core/tables";
 import { toRecordBatch } from "@khonsu/core/values";
 import { batchBytes, tableFrom } from "../engine/arrow-stream.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -32,6 +34,12 @@ export async function runQuery(
     inputs.release();
     throw error;
   }
+}
+
+/** All rows of a result. */
+export async function batchOfResult(result: QueryResult): Promise<RecordBatch> {
+  const batches = await Array.fromAsync(result);
+  return batches.length === 0 ? emptyBatchOf(result.schema) : concatBatches(batches);
 }
 
 export function resultOf(rows: RecordBatch): QueryResult {

@@ -15,8 +15,6 @@ import {
 } from "@khonsu/core/apache-arrow";
 import { batchOfColumns } from "@khonsu/core/tables";
 import { isHeldAsNanos } from "../tables/columns.ts";
-import { selectedColumns } from "../text/selected-columns.ts";
-import { tokensOf } from "../text/tokens.ts";
 import type { Plan } from "./plan.ts";
 import type { QueryResult } from "./run-query.ts";
 
@@ -34,12 +32,10 @@ const MICROS = { [TimeUnit.SECOND]: 1_000_000n, [TimeUnit.MILLISECOND]: 1000n };
 
 /** @returns undefined if the result has no column to convert */
 export function storedUnits(plan: Plan): StoredUnits | undefined {
-  const [table, other] = plan.tables;
+  const [table] = plan.tables;
   if (plan.kind !== "query" || plan.explanation !== undefined || table === undefined) return undefined;
   const types = table.schemaOfRows.fields.map(({ type }) => targetOf(type));
-  const names = table.columns.map(({ name }) => name);
-  const hasUnits = other === undefined && types.some((type) => type !== undefined);
-  const selected = (hasUnits ? selectedColumns(tokensOf(plan.text), names) : []).map((each) =>
+  const selected = (plan.selected ?? []).map((each) =>
     each && isHeldAsNanos(table.columns[each.position]!) && !each.isOnlyReturned ? undefined : each?.position,
   );
   const targets: Target[] = selected.map((position) =>

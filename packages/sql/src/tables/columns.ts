@@ -1,9 +1,8 @@
 /** The columns of a table as statements name them. */
-import type { ColumnDefault } from "@khonsu/core";
 import { DataType, type Schema, TimeUnit } from "@khonsu/core/apache-arrow";
 import { SQL_DEFAULT } from "@khonsu/core/tables";
 import { isExact, scaleIn } from "../values/exact-numeric.ts";
-import { quotedName, quotedText } from "../values/quote.ts";
+import { quotedName } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
 import { visibleFields } from "./hidden-key.ts";
 
@@ -18,10 +17,6 @@ export interface Column {
   /** Set for a NUMERIC without a precision, which refuses the values that others round. @internal */
   readonly isExact?: boolean | undefined;
   readonly default?: string | undefined;
-  /** A default in the table's definition, and the engine's expression for it. @internal */
-  readonly rule?:
-    | { readonly kind: ColumnDefault["kind"]; readonly expression: string | undefined }
-    | undefined;
 }
 
 /** Names in SQL are case-insensitive, so the second of two names that differ only in case gets a number. */
@@ -72,8 +67,7 @@ export function sameColumns(a: readonly Column[], b: readonly Column[]): boolean
   return sameSqlColumns(a, b) && a.every(({ unit }, i) => unit === b[i]!.unit);
 }
 
-export function definitionOf({ name, type, isNullable, default: value, rule }: Column): string {
-  const expression = rule === undefined && value !== undefined ? quotedText(value) : rule?.expression;
-  const fallback = expression === undefined ? "" : ` DEFAULT CAST(${expression} AS ${type})`;
-  return `${quotedName(name)} ${type}${fallback}${isNullable ? "" : " NOT NULL"}`;
+/** The column in an empty table of the engine, against which statements are bound. */
+export function definitionOf({ name, type }: Column): string {
+  return `${quotedName(name)} ${type}`;
 }

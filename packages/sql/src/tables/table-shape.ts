@@ -13,7 +13,6 @@ import {
 import { ownSchema } from "@khonsu/core/values";
 import { quotedName } from "../values/quote.ts";
 import { type Column, columnsOf } from "./columns.ts";
-import { engineDefault } from "./engine-default.ts";
 import { visibleIndexes } from "./hidden-key.ts";
 import { catalogSchema } from "./information-schema.ts";
 import type { TableRef } from "./names.ts";
@@ -79,20 +78,9 @@ function shapeOf(metadata: TableMetadata): TableShape {
   const { definition, keyColumn } = metadata;
   const key = keyColumn === undefined || isInferredKey(keyColumn) ? [] : [keyIndexOf(keyColumn)];
   const constraints = [...key, ...(definition?.indexes.filter(({ unique }) => unique) ?? [])];
-  const columns = columnsOf(schema).map((column, i) => {
-    const field = schema.fields[i]!;
-    const rule = definition?.rules?.defaults.find((each) => each.column === field.name);
-    return {
-      ...column,
-      ...(definition?.key.includes(field.name) && { isNullable: false }),
-      ...(rule && {
-        rule: {
-          kind: rule.kind,
-          expression: rule.kind === "sequence" ? undefined : engineDefault(rule, field),
-        },
-      }),
-    };
-  });
+  const columns = columnsOf(schema).map((column, i) =>
+    definition?.key.includes(schema.fields[i]!.name) ? { ...column, isNullable: false } : column,
+  );
   return { schemaOfRows: schema, columns, metadata, constraints };
 }
 

@@ -55,6 +55,18 @@ export function checkSize(tokens: readonly Token[]): void {
     );
 }
 
+/** The parse tree of a statement takes about 100 bytes for each token, in both processes. */
+const TREE_TOKENS_MAX = 1_000_000;
+
+/** For a statement that needs its parse tree. @throws SqlError `KHONSU_SQL_TOO_LARGE` */
+export function checkTreeSize({ length }: readonly Token[]): void {
+  if (length > TREE_TOKENS_MAX)
+    throw new SqlError(
+      "KHONSU_SQL_TOO_LARGE",
+      `A change has at most ${TREE_TOKENS_MAX} tokens, this one ${length}: split it, or load the rows from a file`,
+    );
+}
+
 /** @throws SqlError `KHONSU_SQL_UNSUPPORTED` */
 export function checkStatement(tokens: readonly Token[]): void {
   if (isSymbol(tokens[0], "\\"))

@@ -1,5 +1,5 @@
 /** Finds the clauses of a statement among its tokens. */
-import { isSymbol, isWord, nameAt, type Token } from "./tokens.ts";
+import { isSymbol, isWord, type Token } from "./tokens.ts";
 
 /** The tokens outside of all brackets, with the outermost brackets themselves. */
 export function outermost(tokens: readonly Token[]): readonly Token[] {
@@ -28,21 +28,12 @@ export function itemsOf(tokens: readonly Token[]): readonly (readonly Token[])[]
   return items;
 }
 
-/** Words that can follow the name of a table, and are not its alias. */
-const CLAUSES = "set where using values select from with by default table returning on".split(" ");
-
-export interface TableMention {
-  readonly parts: readonly string[];
-  readonly alias: string | undefined;
-  /** The index of the token after the name and its alias. */
-  readonly next: number;
-}
-
-export function tableAt(tokens: readonly Token[], index: number): TableMention {
-  const { parts, next } = nameAt(tokens, index);
-  const at = isWord(tokens[next], "as") ? next + 1 : next;
-  const [alias] = isWord(tokens[at], ...CLAUSES) ? [] : nameAt(tokens, at).parts;
-  return { parts, alias, next: alias === undefined ? next : at + 1 };
+/** The index of the name of an INSERT's table, for the spellings that the engine cannot parse; or else -1. */
+export function insertedNameIndex(tokens: readonly Token[]): number {
+  const top = outermost(tokens);
+  const verb = top.findIndex((token, i) => isWord(token, "insert") && isWord(top[i + 1], "into", "or"));
+  const into = verb < 0 ? undefined : top.slice(verb).find((token) => isWord(token, "into"));
+  return into === undefined ? -1 : tokens.indexOf(into) + 1;
 }
 
 export function isName(token: Token | undefined): token is Token {

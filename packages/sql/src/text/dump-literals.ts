@@ -3,8 +3,7 @@
  * the two bytes `'\xdead'` for three.
  */
 import { quotedText } from "../values/quote.ts";
-import { changeTarget } from "./change-target.ts";
-import { isSameName, itemsOf, outermost } from "./clauses.ts";
+import { insertedNameIndex, isName, isSameName, itemsOf, outermost } from "./clauses.ts";
 import { type Edit, edited } from "./edits.ts";
 import { isAfterCast } from "./postgres-spelling.ts";
 import { isSymbol, isWord, nameAt, type Token, tokensOf } from "./tokens.ts";
@@ -32,12 +31,21 @@ export async function withDumpLiterals(text: string, columnsOf: ColumnsOf): Prom
       isWord(tokens[i + 3], "bytea") && isAfterCast(tokens, i + 3) && !isSymbol(tokens[i + 4], "[");
     if (isBytes && mayDiffer(token)) respell(token, "BLOB");
   }
-  const target = tokens.some(mayDiffer) ? changeTarget(text, tokens) : undefined;
+  const nameIndex = tokens.some(mayDiffer) ? insertedNameIndex(tokens) : -1;
   const values = outermost(tokens).find((token) => isWord(token, "values"));
-  if (target?.kind !== "insert" || values === undefined) return edited(text, edits);
-  const last = tokens[nameAt(tokens, target.nameIndex).next - 1]!;
-  const all = await columnsOf(text.slice(tokens[target.nameIndex]!.start, last.end));
-  const columns = target.listed?.map((name) => all.find((each) => isSameName(each.name, name))) ?? all;
+  if (nameIndex < 0 || values === undefined) return edited(text, edits);
+  const { next } = nameAt(tokens, nameIndex);
+  const all = await columnsOf(text.slice(tokens[nameIndex]!.start, tokens[next - 1]!.end));
+  const listed = tokens.slice(next, tokens.indexOf(values));
+  const names = listed
+    .slice(
+      1,
+      listed.findIndex((token) => isSymbol(token, ")")),
+    )
+    .filter(isName);
+  const columns = isSymbol(listed[0], "(")
+    ? names.map(({ text: name }) => all.find((each) => isSameName(each.name, name)))
+    : all;
   for (const row of itemsOf(tokens.slice(tokens.indexOf(values) + 1))) {
     const items = itemsOf(row.slice(1, row.indexOf(outermost(row)[1]!)));
     for (const [i, [token, more]] of items.entries())

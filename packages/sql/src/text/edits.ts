@@ -1,7 +1,5 @@
 /** Replaces parts of a statement. */
-import { quotedName } from "../values/quote.ts";
-import { tableAt } from "./clauses.ts";
-import { nameAt, type Token } from "./tokens.ts";
+import { type Token, tokensOf } from "./tokens.ts";
 
 export interface Edit {
   readonly start: number;
@@ -39,29 +37,11 @@ export function positionBefore(edits: readonly Edit[], position: number): number
   return position - growth;
 }
 
-/** Makes a change write another table, which it still knows by the name of its target. */
-export function redirected(tokens: readonly Token[], nameIndex: number, path: string): Edit {
-  const { parts, alias } = tableAt(tokens, nameIndex);
-  return {
-    start: tokens[nameIndex]!.start,
-    end: tokens[nameAt(tokens, nameIndex).next - 1]!.end,
-    text: alias === undefined ? ` ${path} AS ${quotedName(parts.at(-1)!)} ` : ` ${path} `,
-  };
-}
-
-/**
- * Gives each parameter its number, so that clauses can change places.
- *
- * @param names those of the statement's parameters, in the order of their values
- */
-export function numberedParameters(tokens: readonly Token[], names: readonly string[]): readonly Edit[] {
-  const numbers = new Map(names.map((name, i) => [name.toLowerCase(), i + 1]));
-  let highest = 0;
-  return tokens.flatMap(({ kind, text, start, end }) => {
-    if (kind !== "parameter") return [];
-    const name = text.slice(1).toLowerCase();
-    const number = name === "" ? highest + 1 : (numbers.get(name) ?? Number(name));
-    highest = Math.max(highest, number);
-    return [{ start, end, text: ` $${number} ` }];
-  });
+/** The statement with NULL in place of each parameter. */
+export function withNullParameters(text: string): string {
+  const parameters = tokensOf(text).filter(({ kind }) => kind === "parameter");
+  return edited(
+    text,
+    parameters.map((token) => ({ ...token, text: " NULL " })),
+  );
 }

@@ -1,4 +1,5 @@
 /** Gives NUMERIC without a precision its wide type, and keeps a cast to it from rounding (SQ-23). */
+import { DIVIDE } from "../engine/macros.ts";
 import { SqlError } from "../sql-error.ts";
 import { allFit, digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
 import { quotedText } from "../values/quote.ts";
@@ -30,7 +31,8 @@ function isNumericName(token: Token | undefined): token is Token {
 /** Whether an expression has a quotient. That has no exact value, and PostgreSQL rounds it too. */
 export function divides(tokens: readonly Token[]): boolean {
   return tokens.some(
-    (token, i) => isSymbol(token, "/") || (isWord(token, "avg") && isSymbol(tokens[i + 1], "(")),
+    (token, i) =>
+      isSymbol(token, "/") || token.text === DIVIDE || (isWord(token, "avg") && isSymbol(tokens[i + 1], "(")),
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * Tokenizes a statement as the engine does. The engine parses every statement; the tokens supply what it does
- * not report, such as the name at a position and the target of a change.
+ * Tokenizes a statement as the engine does. The engine parses every statement; the tokens serve definitions,
+ * of which it gives no tree, and the spellings that it cannot parse.
  */
 
 export interface Token {

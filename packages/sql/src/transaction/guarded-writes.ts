@@ -53,6 +53,23 @@ export async function atomically(tx: TransactionContext, steps: readonly (() => 
   }
 }
 
+/**
+ * Runs a body that writes several times, and undoes it all if it fails. The program could see a part of it or
+ * lose a write of its own, so a nested transaction refuses its calls meanwhile.
+ */
+export async function inNested<R>(
+  snapshot: ChangeSnapshot,
+  body: (snapshot: ChangeSnapshot) => Promise<R>,
+): Promise<R> {
+  let result: R | undefined;
+  await snapshot.write([], async () => {
+    result = await snapshot.tx.nested((tx) =>
+      body({ ...snapshot, tx, reads: undefined, write: writeAtOnce }),
+    );
+  });
+  return result!;
+}
+
 /** Since the run began, the transaction has written the same rows or undone a write of a key that it read. */
 class Overlapped extends Error {}
 

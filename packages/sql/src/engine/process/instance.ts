@@ -1,5 +1,6 @@
 /** Opens a database of the engine in memory that has no access to anything outside its process. */
 import duckdb, { type Connection, type Database } from "@duckdb/node-bindings";
+import { MACROS } from "../macros.ts";
 import type { EngineSettings } from "../protocol.ts";
 import { EngineFault } from "./fault.ts";
 
@@ -47,7 +48,7 @@ export async function openInstance(
   for (const [name, value] of Object.entries(settings)) duckdb.set_config(config, name, value);
   const database = await duckdb.open(":memory:", config);
   const first = await duckdb.connect(database);
-  await duckdb.query(first, "SET GLOBAL TimeZone = 'UTC'");
+  await duckdb.query(first, `SET GLOBAL TimeZone = 'UTC'; ${MACROS}`);
   await prepare?.(first);
   // After this no statement can change a setting.
   await duckdb.query(first, "SET lock_configuration = true");

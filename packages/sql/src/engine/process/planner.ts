@@ -5,19 +5,11 @@
 import duckdb, { type Connection, type LogicalType, type PreparedStatement } from "@duckdb/node-bindings";
 import { type Field, Schema } from "@khonsu/core/apache-arrow";
 import { schemaBytes } from "../arrow-stream.ts";
-import type {
-  Fault,
-  MissingTable,
-  Outline,
-  OutlineRequest,
-  PlanRequest,
-  PlanResponse,
-  StatementKind,
-} from "../protocol.ts";
+import { asQuery } from "../parse-tree.ts";
+import type { Fault, MissingTable, PlanRequest, PlanResponse, StatementKind } from "../protocol.ts";
 import { ConnectionPool, type PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
 import { openInstance } from "./instance.ts";
-import { outlineOf, treeOf } from "./outline.ts";
 import { readText } from "./read-text.ts";
 import { arrowFieldOf, distinctNames } from "./result-type.ts";
 import { scansOf } from "./scans.ts";
@@ -80,18 +72,20 @@ export class Planner {
   }
 
   async tree(text: string): Promise<string> {
-    const pooled = await this.#pool.take("");
-    try {
-      return await treeOf(pooled.connection, text);
-    } finally {
-      await this.#pool.release(pooled);
-    }
+    const query = "SELECT json_serialize_sql(?::VARCHAR, skip_null := true, skip_empty := true)::VARCHAR";
+    return (await this.#textsOf(query, asQuery(text)))[0]!;
   }
 
-  async outline(request: OutlineRequest): Promise<Outline | undefined> {
+  spell(trees: string): Promise<readonly string[]> {
+    return this.#textsOf("SELECT json_deserialize_sql(unnest(json_extract(?::JSON, '$[*]')))", trees);
+  }
+
+  async #textsOf(query: string, parameter: string): Promise<readonly string[]> {
     const pooled = await this.#pool.take("");
     try {
-      return await outlineOf(pooled.connection, request);
+      const prepared = await duckdb.prepare(pooled.connection, query);
+      duckdb.bind_varchar(prepared, 1, parameter);
+      return await readText(await duckdb.execute_prepared(prepared), 0);
     } finally {
       await this.#pool.release(pooled);
     }

@@ -103,12 +103,12 @@ function arrowTypeOf(type: LogicalType): DataType {
       const value = arrowFieldOf("value", duckdb.map_type_value_type(type));
       return new Map_(new Field("entries", new Struct([key, value]), false) as never, false);
     }
-    case Type.STRUCT:
-      return new Struct(
-        Array.from({ length: duckdb.struct_type_child_count(type) }, (_, i) =>
-          arrowFieldOf(duckdb.struct_type_child_name(type, i), duckdb.struct_type_child_type(type, i)),
-        ),
-      );
+    case Type.STRUCT: {
+      const length = duckdb.struct_type_child_count(type);
+      // The members of `row(1, 2)` all have the empty name.
+      const names = distinctNames(Array.from({ length }, (_, i) => duckdb.struct_type_child_name(type, i)));
+      return new Struct(names.map((name, i) => arrowFieldOf(name, duckdb.struct_type_child_type(type, i))));
+    }
     default:
       throw new TypeUnsupported(`A result cannot have the type ${Type[id]}: cast it to VARCHAR`);
   }

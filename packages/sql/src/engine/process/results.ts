@@ -48,7 +48,7 @@ export class Results {
   }
 
   async run(request: Requests["run"], signal: AbortSignal): Promise<Responses["run"]> {
-    const { setup, text, definition, parameters, rows = [], fill, patches = [] } = request;
+    const { setup, text, definition, parameters, rows = [], patches = [] } = request;
     const ready = definition === undefined ? this.#cache.take(setup, text) : undefined;
     // A transaction can write only one database, so the setup has to be committed before the patches.
     const isCached =
@@ -65,12 +65,11 @@ export class Results {
           await duckdb.execute_prepared(await duckdb.prepare(connection, definition));
         const prepared = ready?.text === text ? ready.prepared : await duckdb.prepare(connection, text);
         const isQuery = duckdb.prepared_statement_type(prepared) === duckdb.StatementType.SELECT;
-        if (isCached && (!isQuery || rows.length > 0 || fill !== undefined || patches.length > 0)) {
+        if (isCached && (!isQuery || rows.length > 0 || patches.length > 0)) {
           await duckdb.execute_prepared(pooled.begin);
           isInTransaction = true;
         }
         for (const each of rows) append(connection, pooled.catalog, each.table, batchFrom(each.rows));
-        if (fill !== undefined) await duckdb.query(connection, fill);
         for (const patch of patches) await this.#patcherOf(pooled).patch(patch);
         return { pooled, prepared, isCached, isInTransaction, ...(await start(prepared, parameters)) };
       });
