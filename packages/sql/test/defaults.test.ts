@@ -37,7 +37,7 @@ const DEFAULTS = [
   "text[] default '{}'",
   String.raw`text[] default ['a b', 'it''s', 'x,y', 'NULL', null, '', 'q"\z', ' p', '[', 'k=v', 'a:b']`,
   "int[][] default [[1], [], [2, null]]",
-  "float[2] default [1, 2.5]",
+  "real[2] default [1, 2.5]",
   `json[] default ['{"a":[1,"it''s ]"]}', '"x"', '[1,2]']`,
   String.raw`bytea[] default ['\x00'::blob]`,
   "timestamp[] default ['2027-01-01 10:00:00']",

@@ -28,7 +28,7 @@ const COLUMNS: readonly (readonly [type: string, literal: string, value: unknown
   ["TIMESTAMPTZ", "'2026-02-28 11:00:00.5+01'", new Date("2026-02-28T10:00:00.5Z")],
   ["TIME", "'00:00:01'", 1_000_000n],
   ["BIGINT[]", "[1, 2]", [1n, 2n]],
-  ["FLOAT[2]", "[0.5, 2]", [0.5, 2]],
+  ["REAL[2]", "[0.5, 2]", [0.5, 2]],
   [
     "STRUCT(d DATE, n DECIMAL(4, 1)[])",
     "{d: '2026-01-01', n: [1, NULL]}",

@@ -219,21 +219,6 @@ test("a hidden key shows nowhere, and ADD PRIMARY KEY replaces it (SQ-17)", asyn
   expect([columns.map(({ name }) => name), key, rules]).toEqual([["a", "b", "c"], ["b"], undefined]);
 });
 
-test("the schema public is tried only for a name that is unknown (SQ-19)", async () => {
-  await script("create table public.one as select 1; create table two as select 2");
-  expect([await ask("from one"), await ask("from public.two"), await ask("from one")]).toEqual([
-    "1",
-    "2",
-    "1",
-  ]);
-  await script("drop table if exists one; drop table if exists public.two; create table one as select 3");
-  expect([await ask("from one"), await ask("from public.one"), await ask("from two")]).toEqual([
-    "3",
-    "1",
-    "2",
-  ]);
-});
-
 test("a sequence keeps the start that it was created with, and belongs to one column", async () => {
   await script(
     "create sequence counter start with 70; create table counted (n int default nextval('counter'))",

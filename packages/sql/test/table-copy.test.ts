@@ -19,7 +19,7 @@ async function column(name: string, call?: SqlCall): Promise<string> {
 }
 
 beforeEach(async () => {
-  await run("create or replace table t (id int primary key, v int, e float[2])");
+  await run("create or replace table t (id int primary key, v int, e real[2])");
   await run("insert into t select range, range, [range, 0] from range(4)");
   await run("from t");
   copies();
@@ -68,7 +68,7 @@ test("a result that stays open keeps its rows, and holds no later query back", a
 test("a vector is loaded again only if it has changed, even to -0", async () => {
   await run("update t set v = 9 where id = 1");
   expect([await column("v"), await column("e[2]"), copies()]).toEqual(["0 9 2 3", "0.0 0.0 0.0 0.0", 0]);
-  await run("update t set v = 8, e = [1, '-0'::float] where id = 1");
+  await run("update t set v = 8, e = [1, '-0'::real] where id = 1");
   expect([await column("v"), copies()]).toEqual(["0 8 2 3", 0]);
   expect(await column("e[2]")).toBe("0.0 -0.0 0.0 0.0");
 });

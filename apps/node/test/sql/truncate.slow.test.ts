@@ -56,17 +56,17 @@ describe.for(STORES)("$name", ({ store, run }) => {
       expect(await counts()).toEqual([1, 0, 0, 0]);
     });
 
-    test("without an option it deletes the rows of one table", async () => {
-      await run("truncate lines, notes");
-      await run("truncate shops");
-      expect(await counts()).toEqual([0, 1, 0, 0]);
+    test("without an option it is RESTRICT", async () => {
+      expect(await run("truncate lines")).toBe(2);
+      await expect(run("truncate shops")).rejects.toMatchObject({ rule: "orders_shop_fkey" });
+      expect(await counts()).toEqual([2, 3, 0, 1]);
     });
   });
 
   test("a prefix stands for all its keys", async () => {
     await run('create or replace table "eu/a" as select 1 as id');
     await run('create or replace table "eu/b" as select 2 as id');
-    expect(await run('truncate "eu/*" restrict')).toBe(2);
+    expect(await run('truncate "eu/*"')).toBe(2);
     expect(await run('from "eu/*"')).toEqual([]);
   });
 });

@@ -29,7 +29,7 @@ const CASES: readonly (readonly [string, object])[] = [
   ["update likes set n = posts.id - 1 from posts where posts.id = post", { ...CHECK, row: "1" }],
   ["update posts set id = 7 where id = 1", { ...ORPHAN, row: "1" }],
   ["delete from posts where id = 1", { ...ORPHAN, row: "1" }],
-  ["truncate posts", { ...ORPHAN, row: "1" }],
+  ["truncate posts", ORPHAN],
   ["alter table likes alter post type bigint using 404", { ...ORPHAN, row: "1" }],
   ["alter table likes add constraint many check (n > 1)", { rule: "many", row: "1" }],
   ["insert into posts values (3, 'b')", SLUG],

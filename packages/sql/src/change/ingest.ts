@@ -13,14 +13,14 @@ import {
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/internal/values";
 import { columnsAt, fitted } from "../batches/fitted.ts";
+import { findNamedTable } from "../definition/find-table.ts";
 import { SqlError } from "../sql-error.ts";
-import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
-import { keyInOtherCase, keyInPublic } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
 import type { SqlCall, Work } from "../transaction/work.ts";
+import { checkLengths } from "../values/text-length.ts";
 import { TableWriter } from "./table-writer.ts";
 
 /** The table to write, and what to do if it exists or does not exist. */
@@ -104,12 +104,9 @@ export async function ingest(
 }
 
 /** The key of the table that a statement would mean by this name, or else the key of a new one. */
-async function keyFor(snapshot: Snapshot, { schema, table, ifAbsent }: IngestTarget): Promise<string> {
+async function keyFor(snapshot: Snapshot, { schema, table }: IngestTarget): Promise<string> {
   const key = keyOf({ schema, name: table });
-  if ((await readShape(snapshot, { key })) !== undefined) return key;
-  const keys = await tableKeys(snapshot);
-  const similar = await keyInOtherCase(snapshot, key, keys);
-  return similar ?? (ifAbsent === "fail" ? await keyInPublic(snapshot, key, keys) : undefined) ?? key;
+  return (await findNamedTable(snapshot, key))?.key ?? key;
 }
 
 /** Rows with the columns of a table. Those that they lack must have defaults. */
@@ -140,8 +137,9 @@ function withNamesOf({ fields }: Schema, rows: RecordBatch): RecordBatch {
   return columnsAt(rows, [...names.keys()], names);
 }
 
-/** The rows with their UUIDs in the stored form. @throws SqlError for text that is no UUID or no JSON */
+/** The rows with their UUIDs in the stored form. @throws SqlError for text too long, no UUID or no JSON */
 function checked(rows: RecordBatch): RecordBatch {
+  checkLengths(rows);
   try {
     return withCheckedText(rows, rows.schema);
   } catch (error) {

@@ -1,7 +1,8 @@
 /** The actions on the columns of a table. */
 import { type DefaultOptions, KhonsuError } from "@khonsu/core";
-import { DataType, type Field } from "@khonsu/core/apache-arrow";
+import { type Data, DataType, type Field } from "@khonsu/core/apache-arrow";
 import { columnsOfCondition, SQL_DEFAULT } from "@khonsu/core/tables";
+import { batchFromColumns } from "../batches/fitted.ts";
 import type { ColumnDefault, ColumnDefinition, ColumnType } from "../parse/definition.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { engineDefault } from "../tables/engine-default.ts";
@@ -11,6 +12,7 @@ import { tokensOf } from "../text/tokens.ts";
 import { isExact } from "../values/exact-numeric.ts";
 import { quotedName, quotedText } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
+import { checkLengths, lengthOf, withLength } from "../values/text-length.ts";
 import { dropKey, dropReferrers } from "./edit-constraints.ts";
 import { castTo, columnOf, evaluate, fieldsOf, isConstant } from "./evaluate.ts";
 import { invalid } from "./find-table.ts";
@@ -42,7 +44,13 @@ async function fill(edit: TableEdit, column: EditedColumn): Promise<void> {
     expression = `row_number() OVER () - 1 + ${rule.start ?? 1}`;
     column.rule = { ...rule, start: (rule.start ?? 1) + rows.numRows };
   } else if (rule !== undefined) expression = engineDefault(rule, field);
-  column.data = await columnOf(edit.context, expression, field, { key: edit.key, rows });
+  setValues(column, await columnOf(edit.context, expression, field, { key: edit.key, rows }));
+}
+
+/** @throws SqlError if a text is too long for the column */
+function setValues(column: EditedColumn, data: Data): void {
+  checkLengths(batchFromColumns([column.field], [data], data.length));
+  column.data = data;
 }
 
 export async function setDefault(
@@ -116,15 +124,24 @@ export async function setType(
   const old = column.field;
   const [typed] = await fieldsOf(context, [{ name: "value", ...type, isRequired: !old.nullable }]);
   const field = typed!.clone({ name: old.name });
-  // The length of VARCHAR is not kept, so a change of it changes nothing.
   const isSame = sqlTypeOf(old) === sqlTypeOf(field) && isExact(old) === isExact(field);
-  if (using === undefined && isSame && !DataType.isNull(old.type)) return;
+  if (using === undefined && isSame && !DataType.isNull(old.type))
+    return setLength(edit, column, type.length);
   const own = quotedName(columnsOf(edit.schema)[edit.columns.indexOf(column)]!.name);
-  column.data = await columnOf(context, using ?? own, field, { key, rows: await edit.rows() });
+  const data = await columnOf(context, using ?? own, field, { key, rows: await edit.rows() });
   const constant = old.metadata.get(SQL_DEFAULT);
   const recast = (text: string) =>
     constantOf(edit, `CAST(${quotedText(text)} AS ${sqlTypeOf(old) ?? "VARCHAR"})`, field);
   column.field = withConstant(field, constant === undefined ? null : await recast(constant));
+  setValues(column, data);
+}
+
+/** The store changes the metadata of a field only together with its values, so they are written again. */
+async function setLength(edit: TableEdit, column: EditedColumn, length: number | undefined): Promise<void> {
+  if (lengthOf(column.field) === length) return;
+  const [{ schema, data }, position] = [await edit.rows(), edit.columns.indexOf(column)];
+  column.field = withLength(schema.fields[position]!, length);
+  setValues(column, data.children[position]!);
 }
 
 /** As in PostgreSQL, the table's own indexes and rules go with a column that they use. */

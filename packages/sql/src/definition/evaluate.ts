@@ -17,6 +17,7 @@ import { isSymbol, isWord, tokensOf } from "../text/tokens.ts";
 import { asExact, isExact } from "../values/exact-numeric.ts";
 import { quotedName, quotedText } from "../values/quote.ts";
 import { sqlTypeOf } from "../values/sql-type.ts";
+import { withLength } from "../values/text-length.ts";
 
 const NO_INPUTS: Inputs = { setup: "", release: () => {} };
 
@@ -28,8 +29,8 @@ export async function fieldsOf(
   const definition = `CREATE TABLE definition (${columns.map(({ name, type }) => `${quotedName(name)} ${type}`).join(", ")})`;
   const { schema } = await resultOf(context, "FROM definition", { ...NO_INPUTS, definition });
   return schema.fields.map((field, i) => {
-    const { isExact, isRequired } = columns[i]!;
-    return (isExact ? asExact(field) : field).clone({ nullable: !isRequired });
+    const { isExact, isRequired, length } = columns[i]!;
+    return withLength(isExact ? asExact(field) : field, length).clone({ nullable: !isRequired });
   });
 }
 

@@ -2,7 +2,7 @@
 import { SqlError } from "../sql-error.ts";
 import { tableKeys } from "../tables/listing.ts";
 import { refOf } from "../tables/names.ts";
-import { keyInOtherCase, similarRef } from "../tables/similar-ref.ts";
+import { similarKey, similarRef } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { unsupported } from "../text/check-statement.ts";
@@ -26,17 +26,16 @@ export async function findTable(
   mayBeAbsent: boolean,
 ): Promise<FoundTable | undefined> {
   const named = keyFor(parts);
-  // A statement that cannot fail for an unknown table does not try the schema `public` (SQ-19).
   if (mayBeAbsent) return findNamedTable(snapshot, named);
   const exact = await readShape(snapshot, { key: named });
   const key = exact === undefined ? (await similarRef(snapshot, { key: named })).key! : named;
   return { key, ...(exact ?? (await readShape(snapshot, { key }))!) };
 }
 
-/** The table with this key, maybe in another case. */
+/** The table with this key, maybe in another case, or with or without the schema `public` (SQ-19). */
 export async function findNamedTable(snapshot: Snapshot, named: string): Promise<FoundTable | undefined> {
   const exact = await readShape(snapshot, { key: named });
-  const key = exact === undefined ? await keyInOtherCase(snapshot, named, await tableKeys(snapshot)) : named;
+  const key = exact === undefined ? await similarKey(snapshot, named, await tableKeys(snapshot)) : named;
   return key === undefined ? undefined : { key, ...(exact ?? (await readShape(snapshot, { key }))!) };
 }
 

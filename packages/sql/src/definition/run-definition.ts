@@ -12,7 +12,7 @@ import { batchOfResult } from "../query/run-query.ts";
 import { listTables, NO_KEY } from "../tables/catalog.ts";
 import { columnsOf } from "../tables/columns.ts";
 import { tableKeys, withCatalog } from "../tables/listing.ts";
-import { MAIN, nameOf } from "../tables/names.ts";
+import { counterpartOf, nameOf } from "../tables/names.ts";
 import { keyNameOf } from "../tables/rule-text.ts";
 import { readShape } from "../tables/table-shape.ts";
 import { unsupported } from "../text/check-statement.ts";
@@ -181,8 +181,16 @@ async function dropTables(
 /** A schema exists as long as it has a table, so there is nothing to do for an empty one. */
 async function dropSchema({ snapshot }: ChangeContext, name: string): Promise<void> {
   for (const key of await tableKeys(snapshot))
-    if (isSameName(nameOf(key).schema, name) && (await readShape(snapshot, { key })) !== undefined)
+    if (
+      spellingsOf(key).some((each) => isSameName(nameOf(each).schema, name)) &&
+      (await readShape(snapshot, { key })) !== undefined
+    )
       throw unsupported("DROP SCHEMA for a schema with tables", "Drop its tables.");
+}
+
+/** The key, and the same name with or without the schema `public` (SQ-19). */
+function spellingsOf(key: string): readonly string[] {
+  return [key, counterpartOf(key) ?? key];
 }
 
 /** An index is named within its table, so `table.index` disambiguates a name that several tables use. */
@@ -206,10 +214,11 @@ async function alterIndex(
       );
     })
     .map(({ key }) => key);
-  const within = (some: string) =>
-    keys.filter((key) => some === "" || isSameName(key, some) || isSameName(nameOf(key).schema, some));
-  const mayBeMain = !ifExists && isSameName(owner, "public") && within(owner).length === 0;
-  const [key, other] = within(mayBeMain ? MAIN : owner);
+  const isOwner = (key: string) =>
+    owner === "" || isSameName(key, owner) || isSameName(nameOf(key).schema, owner);
+  const [key, other] = keys.some(isOwner)
+    ? keys.filter(isOwner)
+    : keys.filter((each) => spellingsOf(each).some(isOwner));
   if (key === undefined && ifExists) return;
   if (key === undefined) throw invalid(`There is no index ${JSON.stringify(name)}`);
   if (other !== undefined)

@@ -54,6 +54,8 @@ export interface ColumnType {
   readonly type: string;
   /** Whether it has fewer places than the statement asks for, so that it must not round. */
   readonly isExact: boolean;
+  /** The most characters that a text may have; undefined for no limit. */
+  readonly length: number | undefined;
 }
 
 export interface ColumnDefinition extends ColumnType {

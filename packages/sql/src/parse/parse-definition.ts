@@ -12,7 +12,7 @@ import { parseAlterTable, parseDropping, parseOwnTable } from "./parse-alter.ts"
 import { parseColumnList, parseDistinctNulls, parseElement } from "./parse-elements.ts";
 import { ALL_AT_ONCE, parsePartition } from "./parse-partition.ts";
 import { parseSequenceStatement } from "./parse-sequence.ts";
-import { hasTruncateOptions, parseTruncate } from "./parse-truncate.ts";
+import { parseTruncate } from "./parse-truncate.ts";
 import { TokenReader } from "./token-reader.ts";
 
 const VIEW = "Use WITH, or CREATE TABLE … AS SELECT.";
@@ -38,11 +38,12 @@ export function parseDefinition(text: string, tokens: readonly Token[]): Definit
     "create",
     "alter",
     "drop",
+    "truncate",
     "set constraints",
     "select setval (",
     "select pg_catalog . setval (",
   ];
-  if (!isIgnored && !reader.sees(...starts) && !hasTruncateOptions(reader)) return undefined;
+  if (!isIgnored && !reader.sees(...starts)) return undefined;
   reader.at = reader.tokens.findIndex((token) => isSymbol(token, ";"));
   if (reader.at >= 0) throw reader.expected("one statement");
   reader.at = 0;

@@ -1,15 +1,7 @@
-/** Parses the forms of TRUNCATE that the engine lacks, or would run as a plain DELETE. */
+/** Parses TRUNCATE, which the engine would run as a DELETE. */
 import { isName } from "../text/clauses.ts";
-import { nameAt } from "../text/tokens.ts";
 import type { Definition } from "./definition.ts";
 import type { TokenReader } from "./token-reader.ts";
-
-/** Whether the statement is a TRUNCATE with more than the name of one table. */
-export function hasTruncateOptions(reader: TokenReader): boolean {
-  if (!reader.sees("truncate")) return false;
-  const { next } = nameAt(reader.tokens, reader.sees("truncate table") ? 2 : 1);
-  return next < reader.tokens.length;
-}
 
 /** Reads what follows the first word. */
 export function parseTruncate(reader: TokenReader): Definition {

@@ -14,7 +14,7 @@ export async function similarRef(snapshot: Snapshot, { key, prefix }: TableRef):
   if (prefix !== undefined)
     throw new SqlError("KHONSU_TABLE_ABSENT", `No key begins with ${JSON.stringify(prefix)}`);
   const keys = await tableKeys(snapshot);
-  const same = (await keyInOtherCase(snapshot, key, keys)) ?? (await keyInPublic(snapshot, key, keys));
+  const same = await similarKey(snapshot, key, keys);
   if (same !== undefined) return { key: same };
   const near = nearest(
     key,
@@ -25,7 +25,7 @@ export async function similarRef(snapshot: Snapshot, { key, prefix }: TableRef):
 }
 
 /** The one of `keys` that a name means; undefined if there is none, or more than one. */
-export async function keyInOtherCase(
+async function keyInOtherCase(
   snapshot: Snapshot,
   key: string,
   keys: readonly string[],
@@ -36,12 +36,14 @@ export async function keyInOtherCase(
   return present.length === 1 ? present[0] : undefined;
 }
 
-/** The table that a name means which would otherwise fail as unknown (SQ-19). */
-export async function keyInPublic(
+/** The table that a name means if none has exactly its key (SQ-19). */
+export async function similarKey(
   snapshot: Snapshot,
   key: string,
   keys: readonly string[],
 ): Promise<string | undefined> {
+  const inOtherCase = await keyInOtherCase(snapshot, key, keys);
+  if (inOtherCase !== undefined) return inOtherCase;
   const other = counterpartOf(key);
   if (other === undefined || (await readShape(snapshot, { key: other })) !== undefined) return other;
   return keyInOtherCase(snapshot, other, keys);

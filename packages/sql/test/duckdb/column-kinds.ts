@@ -47,7 +47,7 @@ export const COLUMN_KINDS: readonly ColumnKind[] = [
   kind("uint8", "UTINYINT", "number", SMALL),
   kind("uint32", "UINTEGER", "number", [...SMALL, 3_000_000_000]),
   kind("uint64", "UBIGINT", "number", [...SMALL, 2n ** 40n]),
-  kind("float32", "FLOAT", "number", [...SMALL, 1.5, -0.25]),
+  kind("float32", "REAL", "number", [...SMALL, 1.5, -0.25]),
   kind("float64", "DOUBLE", "number", [...SMALL, 2.5, -1024.125]),
   kind("decimal(4, 1)", "DECIMAL(4, 1)", "number", ["1.0", "2.5", "-7.5"]),
   kind("decimal(12, 2)", "DECIMAL(12, 2)", "number", ["1.00", "2.50", "-12345.75"]),
@@ -91,7 +91,7 @@ export const COLUMN_KINDS: readonly ColumnKind[] = [
     [["a", "b"], "['a', 'b']"],
     [[null], "[NULL]"],
   ]),
-  spelled("fixed_size_list<float32>(2)", "FLOAT[2]", [
+  spelled("fixed_size_list<float32>(2)", "REAL[2]", [
     [[0.5, 1], "[0.5, 1]"],
     [[2, null], "[2, NULL]"],
   ]),

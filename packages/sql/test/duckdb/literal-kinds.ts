@@ -38,7 +38,7 @@ export const KINDS: readonly Kind[] = [
     "0 | 1 | 0.1 | -2.5 | 123456.789",
     `${NUMBERS} | 'nan' | 1e308 | 0.12345678901234567`,
   ),
-  kind("FLOAT", "float32", "0 | 1 | -3 | 16777216", `${NUMBERS} | 0.1 | 16777217`),
+  kind("REAL", "float32", "0 | 1 | -3 | 16777216", `${NUMBERS} | 0.1 | 16777217`),
   kind("DECIMAL(4, 1)", "decimal(4, 1)", "0 | 1 | 1.5 | -999.9 | 999.9", `${NUMBERS} | 1.55 | 1.50`),
   kind("DECIMAL(18, 2)", "decimal(18, 2)", "0 | 1.5 | -0.01 | 9999999999999999.99", `${NUMBERS} | 1.555`),
   kind("DECIMAL(38, 30)", "decimal(38, 30)", "0.0 | 1.5 | -2.25", NUMBERS),

@@ -61,7 +61,7 @@ export function rowCases(rows: number, operations: number): BenchCase[] {
 }
 
 function setupOf({ rows, hasVector }: Workload): readonly string[] {
-  const [column, value] = hasVector ? [", e float[8]", ", [range, 1, 2, 3, 4, 5, 6, 7]"] : ["", ""];
+  const [column, value] = hasVector ? [", e real[8]", ", [range, 1, 2, 3, 4, 5, 6, 7]"] : ["", ""];
   return [
     `create table t (id int primary key, v double${column})`,
     `insert into t select range, range${value} from range(${rows})`,

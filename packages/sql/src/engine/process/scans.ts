@@ -1,7 +1,7 @@
 /** Which columns of which tables a statement needs, according to the engine's plan. */
 import duckdb, { type Connection } from "@duckdb/node-bindings";
 import { explainedIndex } from "../../text/check-statement.ts";
-import { isWord, nameAt, tokensOf } from "../../text/tokens.ts";
+import { nameAt, tokensOf } from "../../text/tokens.ts";
 import type { Scan } from "../protocol.ts";
 import type { PooledConnection } from "./connection-pool.ts";
 import { EngineFault, faultOf } from "./fault.ts";
@@ -25,8 +25,6 @@ export async function scansOf(
   text: string,
   parameters: number,
 ): Promise<readonly Scan[] | undefined> {
-  // It needs no column, and the engine does not explain it.
-  if (isWord(tokensOf(text)[0], "truncate")) return [];
   const plans = await explain(connection, text, parameters);
   if (plans === undefined) return undefined;
   const scans: Scan[] = [];
