@@ -30,7 +30,7 @@ describe.for([
     expect(await upsert("own", 1)).toBe("1,17");
   });
 
-  test("an upsert may assign the key its own value, and no other", async () => {
+  test("an upsert may assign the key its own value, or another one", async () => {
     const upsert = (target: string, id: number, value: string) =>
       ask(
         `INSERT INTO t VALUES ($1, 0, 'abc') ON CONFLICT (${target}) DO UPDATE SET id = ${value}, share = ${five}`,
@@ -38,9 +38,9 @@ describe.for([
       );
     for (const value of ["excluded.id", "$1", "t.id"]) expect(await upsert("id", 1, value)).toBe("1");
     expect(await upsert("name", 2, "t.id")).toBe("1");
-    await expect(upsert("name", 2, "excluded.id")).rejects.toMatchObject(UNSUPPORTED);
-    await expect(upsert("id", 1, "3")).rejects.toMatchObject(UNSUPPORTED);
-    expect(await ask("FROM t")).toBe("1,5,abc");
+    expect(await upsert("name", 2, "excluded.id")).toBe("1");
+    expect(await upsert("id", 2, "3")).toBe("1");
+    expect(await ask("FROM t")).toBe("3,5,abc");
     await ask("UPDATE t SET name = NULL");
     expect(await upsert("id", 2, "excluded.id")).toBe("1");
   });

@@ -8,6 +8,7 @@ const { ask } = await fixture();
 const manual = readFileSync(new URL("../../../docs/sql.md", import.meta.url), "utf8");
 const section = /^## Differences from PostgreSQL$(.*?)^## /ms.exec(manual)![1]!;
 const examples = section
+  .slice(section.indexOf("| Expression"))
   .split("\n")
   .filter((line) => line.startsWith("| `"))
   .map((line) => {
@@ -16,7 +17,7 @@ const examples = section
   });
 
 function resultOf(example: string): Promise<string> {
-  const isStatement = /^(SELECT|UPDATE|FROM) /.test(example);
+  const isStatement = /^(SELECT|FROM) /.test(example);
   return ask(isStatement ? example : `SELECT (${example})::text`);
 }
 

@@ -125,8 +125,8 @@ test("a precision rounds, also where the type is the same", async () => {
   expect(await ask("select n::text from t")).toBe("0.0000000002");
 });
 
-test("a quotient is rounded, and products of everyday numbers fit", async () => {
-  await ask("update t set n = n / 3");
+test("a floating-point quotient is rounded, and products of everyday numbers fit", async () => {
+  await ask("update t set n = n::float8 / 3");
   expect(await ask("select n::text from t")).toBe("33.3333333333");
   await expect(ask("update t set n = n / 1e15")).rejects.toMatchObject(TOO_FINE);
   await expect(ask("update t set n = n * 1.19")).rejects.toThrow(

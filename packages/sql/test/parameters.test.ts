@@ -108,3 +108,47 @@ test("text with a fraction is no integer", async () => {
     "not an integer",
   );
 });
+
+test.each<[string, unknown, RegExp]>([
+  ["text", undefined, /\$1 is undefined\. Pass null/],
+  ["int", undefined, /\$1 is undefined/],
+  ["int[]", [1, undefined], /contains undefined/],
+  ["text", () => 1, /is a function/],
+  ["json", { tags: new Set([1]) }, /class Set/],
+  ["json", { ratio: Number.NaN }, /has NaN/],
+  ["json", { bytes: Buffer.from("a") }, /has bytes/],
+  ["json", { when: new Date(Number.NaN) }, /invalid Date/],
+])("a %s refuses %o, which it would not keep", async (type, value, message) => {
+  await run(`create or replace table kept (v ${type})`);
+  const refusal = { code: "KHONSU_SQL_INVALID", message: expect.stringMatching(message) };
+  for (const text of ["insert into kept values (?)", `from kept where v = ?::${type}`])
+    await expect(session.execute(text, [value as Parameter]), text).rejects.toMatchObject(refusal);
+});
+
+test("an object is written as JSON.stringify writes it, also beside a list of keys", async () => {
+  await run("create or replace table kept (id int primary key, j jsonb, s text)");
+  await run("insert into kept values (1, '{}', '')");
+  const value = {
+    sizes: [38, "XL"],
+    none: {},
+    sent: new Date(0),
+    link: new URL("https://a.example"),
+    u: undefined,
+  };
+  for (const set of ["j = $1", "j = $1::jsonb", "j = json_merge_patch('{}', $1)", "s = $1"]) {
+    const text = `update kept set ${set} where id = ANY($2) returning ${set[0]}`;
+    expect(await first(text, value, [1]), set).toBe(JSON.stringify(value));
+  }
+  expect(await first("update kept set j = ? returning j", { n: 2n ** 70n })).toBe(`{"n":${2n ** 70n}}`);
+  const circular: Record<string, Parameter> = {};
+  circular.self = circular;
+  await expect(first("update kept set j = ?", circular)).rejects.toThrow(/contains itself/);
+  await expect(first("select ?", [38, "XL"])).rejects.toThrow(/several types/);
+});
+
+test("a factor of a decimal is a decimal, and a value for two columns must fit both", async () => {
+  await run("create or replace table kept (price numeric(9, 2), n int)");
+  await run("insert into kept values (1.15, 0)");
+  expect(await first("update kept set price = price * ? returning price::text", 0.1)).toBe("0.12");
+  await expect(first("update kept set price = $1, n = $1", 1.5)).rejects.toThrow(/not an integer/);
+});

@@ -160,7 +160,11 @@ test("the actions of ALTER TABLE take effect together or not at all (SQ-16)", as
       last,
     ).toBe(VIOLATED);
   expect(await codeOf("insert into items values (3, 1, 0)", call)).toBe(VIOLATED);
-  await ask("alter table items add m serial, alter n type double using n / 4 + m, drop cart", [], call);
+  await ask(
+    "alter table items add m serial, alter n type double using n::double / 4 + m, drop cart",
+    [],
+    call,
+  );
   await ask("insert into items (id, n) values (3, 0.5)", [], call);
   await call.transaction.commit();
   expect(await ask("from items order by id")).toBe("1,1.25,1; 2,2.25,2; 3,0.5,3");

@@ -30,7 +30,7 @@ import { positionsIn } from "../tables/table-shape.ts";
 import { foldedName, isSameName } from "../text/clauses.ts";
 import { withNullParameters } from "../text/edits.ts";
 import { castToColumn } from "../text/exact-assignment.ts";
-import { scaleIn, typeFits } from "../values/exact-numeric.ts";
+import { allFit, scaleIn, typeFits } from "../values/exact-numeric.ts";
 import { quotedName, quotedText } from "../values/quote.ts";
 import { NOW, type Query, QueryWriter } from "./query-writer.ts";
 
@@ -75,7 +75,7 @@ export async function queriesOf(
   signal: AbortSignal | undefined,
 ): Promise<ChangeQueries> {
   const target = plan.target!;
-  const root = (await treeOf(engine, plan.text, signal))!;
+  const root = plan.tree ?? (await treeOf(engine, plan.text, signal))!;
   checkByteLiterals(root, target.table.columns, plan.tables);
   const writer = () => new QueryWriter(engine, plan, root, signal);
   const listed = target.kind === "insert" ? await listedColumns(engine, plan, root, writer(), signal) : [];
@@ -212,8 +212,12 @@ async function newRows(
   const [head, ...texts] = await writer.texts([common, ...rows.flat().filter((value) => !isDefault(value))]);
   // The engine takes milliseconds to bind the check of a NUMERIC, which the many values of one INSERT avoid.
   const fits = (value: TreeNode, position: number): boolean => {
+    const scale = scaleIn(columns[position]!.type)!;
+    // A cast to a decimal adds no digit.
+    const { literal } = /^decimal$/i.test(value.type_expr?.type_name ?? "") ? value.child! : value;
+    if (literal?.kind === "STRING") return allFit(literal.text ?? "", scale);
     const type = value.class === "PARAMETER" ? typeOf(writer.positionOf(value)) : undefined;
-    return type !== undefined && typeFits(type, scaleIn(columns[position]!.type)!);
+    return type !== undefined && typeFits(type, scale);
   };
   // VALUES alone would give the values of a column one type, and could round some for that.
   const given = castValues(target, listed, rows, texts.values(), fits);

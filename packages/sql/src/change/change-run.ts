@@ -119,7 +119,7 @@ export class ChangeRun {
       isQuery: false,
       within: (each) => partitionsOf(plan, each, given),
       given: keyed,
-      target: value && { table, value },
+      target: value && { table, value, isNamed: isReadAgain },
     });
     return this.#result(this.queries.query, planned(inputs), parameters);
   }
@@ -129,8 +129,11 @@ export class ChangeRun {
     const { cache, snapshot } = this.context;
     // A table of the engine needs a column.
     const table = { ...this.table, columns, needed: query.needed.length === 0 ? [0] : query.needed };
-    const target = { table, value: valueOfRows(rows) };
-    const inputs = await openInputs(cache, snapshot, [table], { isQuery: false, target });
+    const source =
+      query === this.queries.returning
+        ? { given: new Map([[table.ref, rows]]) }
+        : { target: { table, value: valueOfRows(rows), isNamed: false } };
+    const inputs = await openInputs(cache, snapshot, [table], { isQuery: false, ...source });
     return this.#result(query, inputs!, this.#inputs.parameters?.slice(0, 1));
   }
 
@@ -180,9 +183,7 @@ export class ChangeRun {
     const columns = parameters.map((position) =>
       position === NOW ? now() : given!.data.children[position]!,
     );
-    // Without a column, a batch still says how often the query runs.
-    const values =
-      columns.length > 0 ? batchFromTyped(columns) : given && batchFromColumns([], [], given.numRows);
+    const values = columns.length === 0 ? undefined : batchFromTyped(columns);
     return batchOfResult(await runQuery(engine, text, inputs, values, signal));
   }
 }

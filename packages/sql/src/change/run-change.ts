@@ -91,6 +91,7 @@ function checkChangeable(
       "KHONSU_SQL_INVALID",
       `The statement has ${count} parameters, and ${given} values are given`,
     );
+  if (parameters?.numRows === 0) throw new SqlError("KHONSU_SQL_INVALID", "There is no row of parameters");
   const { ref, columns } = target.table;
   if (ref.key !== undefined) return;
   if (ref.isList) throw unsupported("The tables of the catalog can only be read");

@@ -9,8 +9,8 @@ import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SqlError, type SqlErrorCode } from "../sql-error.ts";
 import { refusalIn } from "../values/exact-numeric.ts";
+import { macroRefusalIn } from "../values/macros.ts";
 import { ColumnNotLoaded, NOT_LOADED } from "./column-not-loaded.ts";
-import { macroRefusalIn } from "./macros.ts";
 import type { Fault, FromEngine, RequestKind, Requests, Responses, ToEngine } from "./protocol.ts";
 
 /** The engine runs a query in each thread of Node's pool. */

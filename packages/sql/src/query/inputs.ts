@@ -54,8 +54,15 @@ interface InputOptions {
   readonly within?: (table: PlannedTable) => PartitionFilter | undefined;
   /** Rows that replace some of the tables. */
   readonly given?: ReadonlyMap<TableRef, RecordBatch> | undefined;
-  /** The rows that a change looks at. Its query finds them in the view `TARGET`, with their positions. */
-  readonly target?: { readonly table: PlannedTable; readonly value: TableValue } | undefined;
+  readonly target?: TargetRows | undefined;
+}
+
+/** The rows that a change looks at. Its query finds them in the view `TARGET`, with their positions. */
+export interface TargetRows {
+  readonly table: PlannedTable;
+  readonly value: TableValue;
+  /** Whether the query also reads them under the name of their table. */
+  readonly isNamed: boolean;
 }
 
 export const TARGET: string = quotedName("khonsu:target");
@@ -95,10 +102,11 @@ export async function openInputs(
         return undefined;
       }
       leases.push(lease);
-      setup.push(
-        `${lease.inline?.setup ?? ""}${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS ${viewOf(table, lease)};`,
-      );
-      if (table === target?.table) setup.push(`CREATE VIEW ${TARGET} AS ${viewOf(table, lease, true)};`);
+      const isTarget = table === target?.table;
+      setup.push(lease.inline?.setup ?? "");
+      if (isTarget) setup.push(`CREATE VIEW ${TARGET} AS ${viewOf(table, lease, true)};`);
+      if (!isTarget || target.isNamed)
+        setup.push(`${schemaFor(table)}CREATE VIEW ${pathOf(table)} AS ${viewOf(table, lease)};`);
     }
     const patches = leases.flatMap((lease) => lease.patches ?? []);
     return {

@@ -66,6 +66,8 @@ export interface Plan extends ParameterUse {
   readonly tables: readonly PlannedTable[];
   /** The target table of a change. */
   readonly target: PlannedTarget | undefined;
+  /** That of a change that always needs the engine. A direct one seldom does, and is then parsed again. */
+  readonly tree?: TreeNode | undefined;
   readonly route: Route;
   /** Whether it had FOR UPDATE or the like. */
   readonly locksRows?: boolean | undefined;
@@ -146,6 +148,7 @@ export async function planStatement(
       "Run each change as a statement of its own, in one transaction.",
     );
   const bound = await bind(engine, snapshot, { text, tokens, change }, signal);
+  // The engine accepts such a statement, but has no tree for it, since its columns depend on the rows.
   if (change === undefined && (bound.response.kind !== "query" ? isChangeKind(bound) : beginsChange(tokens)))
     throw unsupported(
       "PIVOT without a list of values in a change",
@@ -272,6 +275,7 @@ async function planBound(
     durations: kind === "query" ? await findDurations(engine, text, tables, schema, signal) : undefined,
     selected: root !== undefined && hasUnits ? selectedColumns(root, table!) : undefined,
     patterns,
+    tree: change !== undefined && route.direct === undefined ? root : undefined,
     tables,
     target,
     route,

@@ -4,11 +4,11 @@
  * operations that have to give PostgreSQL's result or fail (SQ-27).
  */
 import type { Engine } from "../engine/engine.ts";
-import { DIVIDE, MACRO_SCHEMA, WITHIN_LENGTH } from "../engine/macros.ts";
 import type { TreeNode } from "../engine/parse-tree.ts";
 import { checkByteLiterals } from "../planner/byte-literals.ts";
 import type { NamedTable } from "../planner/statement.ts";
 import { rewritten, someNode } from "../planner/tree-members.ts";
+import { DIVIDE, MACRO_SCHEMA, WITHIN_LENGTH } from "../values/macros.ts";
 import { quotedText } from "../values/quote.ts";
 
 const ONE: TreeNode = { class: "CONSTANT", type: "VALUE_CONSTANT", literal: { kind: "INTEGER", text: "1" } };

@@ -1,15 +1,18 @@
 /** Keeps an expression from being rounded when it is assigned to a NUMERIC without a precision (SQ-23). */
 import { SqlError } from "../sql-error.ts";
-import type { Column } from "../tables/columns.ts";
 import { digitsOf, scaleCheck, scaleIn, tooManyDecimals } from "../values/exact-numeric.ts";
 import { quotedText } from "../values/quote.ts";
-import { itemsOf, outermost } from "./clauses.ts";
+import { isName, itemsOf, outermost } from "./clauses.ts";
 import { divides, literalIn } from "./numeric-casts.ts";
 import { isSymbol, isWord, type Token, tokensOf } from "./tokens.ts";
 
 const CHOICES = ["coalesce", "if", "ifnull", "greatest", "least"];
 
-type Checked = Pick<Column, "name" | "type" | "isExact">;
+interface Checked {
+  readonly name: string;
+  readonly type: string;
+  readonly isExact?: boolean | undefined;
+}
 
 /**
  * An expression with the cast to the type of a column. It fails if that would round a value which the column
@@ -61,7 +64,8 @@ function alternativesIn(value: readonly Token[]): readonly (readonly Token[])[] 
   const inner = inParentheses(value);
   if (inner !== undefined) return [inner];
   const top = outermost(value);
-  const list = isWord(value[0], ...CHOICES) ? inParentheses(value.slice(1)) : undefined;
+  const isChoice = isName(value[0]) && CHOICES.includes(value[0].text.toLowerCase());
+  const list = isChoice ? inParentheses(value.slice(1)) : undefined;
   if (list !== undefined) return itemsOf(list);
   if (!isWord(value[0], "case") || !isWord(value.at(-1), "end")) return [];
   const words = top.filter((token) => isWord(token, "when", "then", "else", "end"));

@@ -1,7 +1,8 @@
 /** Gives NUMERIC without a precision its wide type, and keeps a cast to it from rounding (SQ-23). */
-import { DIVIDE } from "../engine/macros.ts";
+
 import { SqlError } from "../sql-error.ts";
 import { allFit, digitsOf, NUMERIC_SCALE, NUMERIC_TYPE, scaleCheck } from "../values/exact-numeric.ts";
+import { DIVIDE } from "../values/macros.ts";
 import { quotedText } from "../values/quote.ts";
 import { DECIMAL_DIGITS_MAX } from "../values/scalar.ts";
 import { isName } from "./clauses.ts";

@@ -1,5 +1,6 @@
 /** Generates the statements that applications send, with values and forms that could mislead a planner. */
 import type { Parameter } from "../../src/index.ts";
+import { ANY_VALUES } from "../any-values.ts";
 import type { Kind } from "../duckdb/literal-kinds.ts";
 import type { Random } from "../duckdb/random.ts";
 import type { GeneratedTable, Schemata } from "./tables.ts";
@@ -287,6 +288,7 @@ export class StatementGenerator {
 
   #constant({ exact, odd, sql }: Kind, oneOddIn = 16): string {
     const random = this.#random;
+    if (random.oneIn(4 * oneOddIn)) return this.#parameter(random.pick(ANY_VALUES) as Parameter);
     const literal = random.oneIn(24) ? "NULL" : random.pick(random.oneIn(oneOddIn) ? odd : exact);
     const value = random.oneIn(2) ? undefined : this.#valueOf(literal, sql);
     return value === undefined ? literal : this.#parameter(value);

@@ -1,6 +1,6 @@
 /** Opens a database of the engine in memory that has no access to anything outside its process. */
 import duckdb, { type Connection, type Database } from "@duckdb/node-bindings";
-import { MACROS } from "../macros.ts";
+import { MACROS } from "../../values/macros.ts";
 import type { EngineSettings } from "../protocol.ts";
 import { EngineFault } from "./fault.ts";
 

@@ -1,5 +1,7 @@
 /** A statement means on the engine's tables what it means on the store's, or it is refused (SQ-12, SQ-13). */
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
+import { Engine } from "../src/engine/engine.ts";
+import type { PlanRequest } from "../src/engine/protocol.ts";
 import { fixture, rows } from "./fixture.ts";
 
 const { db, run } = await fixture();
@@ -45,15 +47,14 @@ test.each([
   "with c as (delete from t) insert or replace into t values (4, 0, '')",
   "with c as (insert into t values (4, 0, '')) update t set v = 0",
   "with c as (delete from t returning id) select * from c",
-  "with c as (delete from t) insert into t select id + 3, 0, '' from (pivot u on w)",
   "create table copied as with c as (delete from t returning id) from c",
 ])("a change inside WITH is refused in %s", (text) => expectRefused(text, /inside WITH/));
 
 test.each([
-  ["update t set s = (select to_json(x) from (select t.*) x)", /whole row/],
-  ["update t set s = to_json(t) || (select t from (select 1 as t))", /whole row/],
+  ["update t set s = (select count(*) from (pivot t on v))", /PIVOT without a list/],
+  ["insert into t select id + 3, 0, '' from (pivot u on w)", /PIVOT without a list/],
   ["update t set v = #5 from u", /Name the column/],
-] as const)("%s is refused, since it would see the positions of rows", expectRefused);
+] as const)("%s is refused, since no query has its meaning", expectRefused);
 
 const ROW = '{"id":1,"v":1,"s":null}';
 
@@ -68,7 +69,11 @@ test.each([
   ["(select count(*) from (describe t))", "3"],
   ["(select sum(count) from histogram_values(chr(116), v))", "3"],
   ["(pivot_wider t using max(v))", "3"],
-  ["(select count(*) from (pivot t on v))", "3"],
+  ["(select count(*) from (pivot t on v in (1, 2)))", "3"],
+  ["(select to_json(x) from (select t.*) x)", ROW],
+  ["to_json(t) || (select t from (select 1 as t))", `${ROW}1`],
+  ["(select count(*) from t tablesample 100%)", "3"],
+  ["#2 + 1", "2"],
   ["(select max(t) from own)", "6"],
   ["main.t.v + (select count(*) from t)", "4"],
   ["(select max(rowid) from own)", "3"],
@@ -113,4 +118,28 @@ test("the end of a long list is checked too", async () => {
   const list = Array.from({ length: 1100 }, (_, i) => -i).join();
   await expectRefused(`delete from t where id in (${list}, rowid, 0)`, /rowid/);
   expect(await run(`delete from t where id in (${list}, (select max(id) from t), 0)`)).toBe(1);
+});
+
+test("rows that are equal but for the sign of a zero stay apart when they are read whole", async () => {
+  await run("create or replace table zeros as from (values (0.0::double, ''), ('-0.0', '')) v(z, s)");
+  await run("update zeros set s = to_json(zeros) ->> 'z'");
+  expect(await run("select s from zeros")).toEqual([{ s: "0.0" }, { s: "-0.0" }]);
+});
+
+test("a row changes once, however many rows of FROM match it", async () => {
+  expect(await run("update t set v = v + 1 from range(3) where id = 1 returning v")).toBe(1);
+  expect(await run("delete from t using range(3) where id = 2")).toBe(1);
+  expect(await run("select v from t order by id")).toEqual([{ v: 2 }, { v: 3 }]);
+});
+
+test("the engine runs nothing but queries for a change", async () => {
+  const call = vi.spyOn(Engine.prototype, "call");
+  await run("insert into t from t on conflict do update set v = abs(excluded.v) returning v + 1");
+  await run("update t set s = upper('a')");
+  await run("delete from t where abs(v) = 1");
+  const texts = call.mock.calls.flatMap(([kind, request]) =>
+    kind === "run" ? (request as PlanRequest).text : [],
+  );
+  call.mockRestore();
+  expect(texts).toEqual(Array(5).fill(expect.stringMatching(/^SELECT /)));
 });

@@ -2,7 +2,7 @@
  * The functions that a change calls in place of those whose results would differ from PostgreSQL's (SQ-27).
  * Each gives PostgreSQL's result, or fails with a message that says what to write instead.
  */
-import { quotedName, quotedText } from "../values/quote.ts";
+import { quotedName, quotedText } from "./quote.ts";
 
 /** Every database of the engine has this schema, whichever one a statement uses. */
 export const MACRO_SCHEMA: readonly string[] = ["memory", "main"];
