@@ -43,8 +43,6 @@ export interface SqlTransaction {
    * after a failed commit, but not after a failed statement.
    */
   validate?(): Promise<void>;
-  /** Whether it has run a change on this table. An ingest of ADBC then becomes part of it. */
-  hasWritten?(table: Pick<IngestTarget, "schema" | "table">): boolean;
   commit(): Promise<void>;
   rollback(): Promise<void>;
 }

@@ -70,7 +70,6 @@ export class RecordedSql implements SqlDatabase, SqlSession {
       commit: step("commit"),
       rollback: step("rollback"),
       validate: step("validate"),
-      hasWritten: ({ table }) => this.log.includes(`${number}: delete from ${table}`),
     };
     return transaction;
   }

@@ -190,19 +190,32 @@ test("rows are stored with the client's options, and too many rows are rejected"
   expect(logged()).toEqual([]);
 });
 
-test("an ingest of ADBC joins the transaction of its connection only if that has changed the table", async () => {
-  const ingest = (by: SqlClient, table: string) =>
-    by.put(pb.CommandStatementIngestSchema, { table }, oneColumn(1), pb.DoPutUpdateResultSchema);
-  const transactionId = await adbc.begin();
-  await adbc.info(pb.CommandStatementQuerySchema, { query: "delete from t", transactionId });
-  await ingest(adbc, "t");
-  await ingest(adbc, "other");
-  await ingest(client, "t");
-  await adbc.end(transactionId, "COMMIT");
-  await ingest(adbc, "t");
-  const ingests = logged().filter((line) => line.includes("ingest"));
-  expect(ingests.map((line) => line[0])).toEqual(["1", "-", "-", "-"]);
-});
+test.each(["COMMIT", "ROLLBACK"] as const)(
+  "an ingest of ADBC in any mode belongs to the transaction of its connection, until its %s",
+  async (how) => {
+    const { FAIL, APPEND, REPLACE } = pb.CommandStatementIngest_TableDefinitionOptions_TableExistsOption;
+    const ingest = (by: SqlClient, ifExists: number = APPEND) =>
+      by.put(
+        pb.CommandStatementIngestSchema,
+        { schema: "s", table: "t", tableDefinitionOptions: { ifExists } },
+        oneColumn(1),
+        pb.DoPutUpdateResultSchema,
+      );
+    const transactionId = await adbc.begin();
+    for (const mode of [FAIL, APPEND, REPLACE]) await ingest(adbc, mode);
+    await ingest(client);
+    await adbc.end(transactionId, how);
+    await ingest(adbc);
+    expect(logged().filter((line) => /ingest|commit|rollback/.test(line))).toEqual([
+      "1: ingest s.t create fail",
+      "1: ingest s.t create append",
+      "1: ingest s.t create replace",
+      "-: ingest s.t create append",
+      `1: ${how.toLowerCase()}`,
+      "-: ingest s.t create append",
+    ]);
+  },
+);
 
 test("a rollback does not wait for the rows of an ingest that joins its transaction", async () => {
   const transactionId = await adbc.begin();

@@ -1,7 +1,7 @@
 /** A client's transaction. Its statements run sequentially. */
 import { FlightError } from "../flight-error.ts";
 import type { FlightCall } from "../flight-source.ts";
-import type { IngestTarget, SqlTransaction } from "../sql-database.ts";
+import type { SqlTransaction } from "../sql-database.ts";
 import type { FlightConnection, Held } from "./handle-registry.ts";
 
 /** ADBC has a connection of its own, with at most one open transaction, and does not always name that. */
@@ -33,10 +33,6 @@ export class OpenTransaction implements Held {
   /** Whether it was rolled back because its connection ended. The client may not know that. */
   get isLost(): boolean {
     return this.#state === "lost";
-  }
-
-  hasWritten(table: IngestTarget): boolean {
-    return this.#transaction.hasWritten?.(table) === true;
   }
 
   /** @throws FlightError `KHONSU_FLIGHT_UNKNOWN` if it has ended */

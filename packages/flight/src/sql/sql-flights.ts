@@ -181,13 +181,16 @@ export class SqlFlights implements CommandFlights {
     await call.authorizeWrite?.();
     let batches = withinBytes(rows, this.#bytesMax);
     const session = await this.#sessions.for(call);
-    const work: Work<number> = (sqlCall) => session.ingest(target, rows.schema, batches, sqlCall);
+    const work: Work<number> = async (sqlCall) => {
+      const count = await session.ingest(target, rows.schema, batches, sqlCall);
+      await sqlCall.transaction?.validate?.();
+      return count;
+    };
     if (command.transactionId?.length || !isAdbc(call))
       return this.#within(command.transactionId, call, work);
-    // ADBC names no transaction here, and its users expect an ingest to commit. But one that committed before
-    // an earlier change of the same table would be applied out of order, and make that change fail.
-    const open = openTransactionsOf(this.#handles.connectionOf(call));
-    const joined = open.find((transaction) => transaction.hasWritten(target));
+    // ADBC names no transaction in an ingest, although its connection has one unless it autocommits.
+    const [joined, another] = openTransactionsOf(this.#handles.connectionOf(call));
+    if (another !== undefined) throw invalid("its connection has several transactions, and it names none");
     // ADBC leaves the call open if its source fails, and the rollback that follows must not wait for it.
     if (joined !== undefined) batches = Readable.from(await Readable.from(batches).toArray());
     return runIn(joined, call, work);
