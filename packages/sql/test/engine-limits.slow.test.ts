@@ -29,6 +29,16 @@ test("the engine refuses an older package of DuckDB, and names the remedy", asyn
   });
 });
 
+test.each(["v1.5.0", "v3.0.0", "v20.1.0"])("the engine refuses the untested DuckDB %s", async (version) => {
+  const check = async () => checkBindings({ ...duckdb, library_version: () => version });
+  expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
+    code: "KHONSU_SQL_ENGINE_ABSENT",
+    message: expect.stringContaining(
+      `DuckDB 2, and was not tested with the installed ${version}: npm install`,
+    ),
+  });
+});
+
 test("the engine and the store together stay within the limit, and a full store leaves enough to start", () => {
   const limitBytes = 4096 * MIB;
   for (let usedBytes = 0; usedBytes <= limitBytes * 0.9; usedBytes += 64 * MIB) {

@@ -22,15 +22,26 @@ const CLOSED = {
   allow_persistent_secrets: "false",
 };
 
+/** Another major version may change results or the syntax tree, which no error would reveal. */
+const TESTED_MAJOR = 2;
+const TESTED_PACKAGE = "2.0.1-r.2";
+
 /**
- * The package does not report its own version, so this looks for the newest function that is used.
+ * The package reports only the version of DuckDB, so its own age is told by the newest function that is used.
+ * A peer range cannot do this check: each release of the package is a prerelease, which ranges do not match.
  * @throws EngineFault
  */
-export function checkBindings(bindings: object): void {
-  if ("vector_get_string_data" in bindings) return;
-  const message =
-    "SQL needs 2.0.1-r.2 or newer of DuckDB's package: npm install @duckdb/node-bindings@latest";
-  throw new EngineFault({ type: "Absent", message });
+export function checkBindings(bindings: Pick<typeof duckdb, "library_version">): void {
+  const refusal = (need: string): EngineFault =>
+    new EngineFault({
+      type: "Absent",
+      message: `SQL needs ${need}: npm install @duckdb/node-bindings@${TESTED_PACKAGE}`,
+    });
+  const version = bindings.library_version();
+  if (!version.startsWith(`v${TESTED_MAJOR}.`))
+    throw refusal(`DuckDB ${TESTED_MAJOR}, and was not tested with the installed ${version}`);
+  if (!("vector_get_string_data" in bindings))
+    throw refusal(`${TESTED_PACKAGE} or newer of DuckDB's package`);
 }
 
 /** @param prepare changes settings before they are locked */
