@@ -12,7 +12,16 @@ export {
   SqlSession,
   type SqlTable,
 } from "./session.ts";
-export { live, type SqlOptions, type StatementOptions, sql, sqlRows } from "./sql.ts";
+export {
+  live,
+  type RowOptions,
+  type RowsResult,
+  type SqlOptions,
+  type StatementOptions,
+  sql,
+  sqlResult,
+  sqlRows,
+} from "./sql.ts";
 export { SqlError, type SqlErrorCode } from "./sql-error.ts";
 export { SqlStatement } from "./statement.ts";
 export type { SqlStore } from "./store.ts";

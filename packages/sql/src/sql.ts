@@ -9,11 +9,13 @@ import { SqlDatabase } from "./database.ts";
 import { DirectResult } from "./direct/direct-result.ts";
 import { firstChange, type WatchedStore } from "./first-change.ts";
 import type { Parameters } from "./parameters.ts";
+import type { SnapshotResult } from "./query/open-query.ts";
 import type { SqlSession } from "./session.ts";
 import { SqlError } from "./sql-error.ts";
 import type { SqlStatement } from "./statement.ts";
 import type { SqlStore } from "./store.ts";
-import { objectReader } from "./values/plain-value.ts";
+import { drizzleReaderOf, kyselyReaderOf } from "./values/driver-value.ts";
+import { plainReaderOf, rowReader } from "./values/plain-value.ts";
 
 export interface SqlOptions {
   readonly signal?: AbortSignal | undefined;
@@ -24,9 +26,24 @@ export interface StatementOptions extends SqlOptions {
   readonly tx?: TransactionContext | undefined;
 }
 
-/** One for each store, so that tables are loaded into the engine once. */
-const STATEMENT_OPTIONS = ["tx", "signal"];
+export interface RowOptions extends StatementOptions {
+  /** With "array", a row is an array of its values in the order of the statement. Default: "object". */
+  readonly rowMode?: "object" | "array" | undefined;
+  /** Gives times, intervals and JSON the form that a query builder expects. Default: "plain". */
+  readonly values?: "plain" | "kysely" | "drizzle" | undefined;
+}
 
+export interface RowsResult<R> {
+  /** Empty for a change without RETURNING. */
+  readonly rows: R[];
+  /** The number of changed rows. Undefined for a query. */
+  readonly changed: number | undefined;
+}
+
+const STATEMENT_OPTIONS = ["tx", "signal"];
+const ROW_OPTIONS = [...STATEMENT_OPTIONS, "rowMode", "values"];
+
+/** One for each store, so that tables are loaded into the engine once. */
 const sessions = new WeakMap<SqlStore, SqlSession>();
 
 function sessionOf(store: SqlStore): SqlSession {
@@ -34,7 +51,47 @@ function sessionOf(store: SqlStore): SqlSession {
   return sessions.get(store)!;
 }
 
-const rowReaderOf = memoize((schema: Schema) => objectReader(schema.fields));
+type ReaderOfSchema = (schema: Schema) => ReturnType<typeof rowReader>;
+
+const ROW_READERS = new Map(
+  Object.entries({ plain: plainReaderOf, kysely: kyselyReaderOf, drizzle: drizzleReaderOf }).map(
+    ([values, readerOf]) => {
+      const cached = (isArray: boolean): ReaderOfSchema =>
+        memoize((schema: Schema) => rowReader(schema.fields, isArray, readerOf));
+      return [
+        values,
+        new Map([
+          ["object", cached(false)],
+          ["array", cached(true)],
+        ]),
+      ];
+    },
+  ),
+);
+
+/** Checks the options before the statement runs, so that a wrong one changes nothing. */
+function readerFor(caller: string, options: RowOptions): ReaderOfSchema {
+  refuseUnknownOptions(caller, options, ROW_OPTIONS);
+  const { values = "plain", rowMode = "object" } = options;
+  const reader = ROW_READERS.get(values)?.get(rowMode);
+  if (reader !== undefined) return reader;
+  throw new SqlError(
+    "KHONSU_SQL_INVALID",
+    `${caller} takes "object" or "array" as rowMode, and "plain", "kysely" or "drizzle" as values`,
+  );
+}
+
+function plainRows(result: SnapshotResult, readerOf: ReaderOfSchema): object[] | Promise<object[]> {
+  const read = readerOf(result.schema);
+  return result instanceof DirectResult ? result.rows.map((cells) => read(cells)) : readBatches(result, read);
+}
+
+async function readBatches(result: SnapshotResult, read: ReturnType<ReaderOfSchema>): Promise<object[]> {
+  const all: object[] = [];
+  for await (const batch of result)
+    for (let row = 0; row < batch.numRows; row++) all.push(read(cellsOfRow(result.schema, batch, row)));
+  return all;
+}
 
 /**
  * Runs a statement in its own transaction. A change that conflicts with another runs again.
@@ -69,21 +126,61 @@ export async function sql(
  * const [flight] = await sqlRows(db, "select id, departs from flights where id = ?", [7]);
  * ```
  */
-export async function sqlRows<R extends object = Record<string, unknown>>(
+export function sqlRows<R extends object = Record<string, unknown>>(
   store: SqlStore,
   text: string,
   parameters?: Parameters,
-  options: StatementOptions = {},
-): Promise<R[]> {
-  refuseUnknownOptions("sqlRows", options, STATEMENT_OPTIONS);
+  options?: RowOptions & { readonly rowMode?: "object" | undefined },
+): Promise<R[]>;
+/** Returns each row as an array, which keeps the order of the columns whatever their names are. */
+export function sqlRows<R extends readonly unknown[] = unknown[]>(
+  store: SqlStore,
+  text: string,
+  parameters: Parameters | undefined,
+  options: RowOptions & { readonly rowMode: "array" },
+): Promise<R[]>;
+/** Returns objects or arrays, for a `rowMode` that is known only at run time. */
+export function sqlRows(
+  store: SqlStore,
+  text: string,
+  parameters: Parameters | undefined,
+  options: RowOptions,
+): Promise<(Record<string, unknown> | unknown[])[]>;
+export async function sqlRows(
+  store: SqlStore,
+  text: string,
+  parameters?: Parameters,
+  options: RowOptions = {},
+): Promise<object[]> {
+  const readerOf = readerFor("sqlRows", options);
   const { rows, changed } = await sessionOf(store).execute(text, parameters, options);
-  if (rows === undefined) return [{ count: BigInt(changed) } as R];
-  const read = rowReaderOf(rows.schema);
-  if (rows instanceof DirectResult) return rows.rows.map((cells) => read(cells) as R);
-  const all: R[] = [];
-  for await (const batch of rows)
-    for (let row = 0; row < batch.numRows; row++) all.push(read(cellsOfRow(rows.schema, batch, row)) as R);
-  return all;
+  if (rows !== undefined) return plainRows(rows, readerOf);
+  const count = BigInt(changed);
+  return [options.rowMode === "array" ? [count] : { count }];
+}
+
+/**
+ * Like `sqlRows`, but it returns the number of changed rows apart from the rows. A driver needs that, as it
+ * cannot tell a change from a query with a column `count`.
+ *
+ * @typeParam R the type of a row, which is not checked
+ * @throws as `sql`
+ */
+export async function sqlResult<R = Record<string, unknown>>(
+  store: SqlStore,
+  text: string,
+  parameters?: Parameters,
+  options: RowOptions = {},
+): Promise<RowsResult<R>> {
+  const readerOf = readerFor("sqlResult", options);
+  let isChange = false;
+  const beforeChange = async (): Promise<void> => {
+    isChange = true;
+  };
+  const result = await sessionOf(store).execute(text, parameters, { ...options, beforeChange });
+  if (result.rows === undefined) return { rows: [], changed: result.changed };
+  const rows = (await plainRows(result.rows, readerOf)) as R[];
+  return { rows, changed: isChange ? rows.length : undefined };
 }
 
 /**

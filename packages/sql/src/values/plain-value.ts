@@ -5,22 +5,29 @@ import { bytesOfCell, cellValuesOf, decimalOfCell, decimalOfUnits } from "@khons
 import { sortReader } from "./cells.ts";
 import { logicalTypeOf } from "./sql-type.ts";
 
-type Reader = (cell: Cell) => unknown;
+export type Reader = (cell: Cell) => unknown;
 
 const DAY_MS = 86_400_000;
 /** The engine's `infinity` is the largest integer of its type. */
 const [INFINITE_DAYS, INFINITE_TIMESTAMP] = [2 ** 31 - 1, 2n ** 63n - 1n];
 
-/** Makes objects with a property for each field. */
-export function objectReader(fields: readonly Field[]): (cells: readonly Cell[]) => Record<string, unknown> {
-  const row = new Field("row", new Struct([...fields]));
-  return cellValuesOf(row, { readerOf }).present.toValue as (
-    cells: readonly Cell[],
-  ) => Record<string, unknown>;
+/** Reads the cells of a row as an object with a property for each field, or as an array. */
+export function rowReader(
+  fields: readonly Field[],
+  isArray: boolean,
+  valueReaderOf: (field: Field) => Reader | undefined,
+): (cells: readonly Cell[]) => object {
+  const options = { readerOf: valueReaderOf };
+  if (!isArray) {
+    const row = new Field("row", new Struct([...fields]));
+    return cellValuesOf(row, options).present.toValue as (cells: readonly Cell[]) => object;
+  }
+  const columns = fields.map((field) => cellValuesOf(field, options));
+  return (cells) => columns.map(({ toValue }, i) => toValue(cells[i]!));
 }
 
 /** The types whose values in SQL differ from those of a row type. It is not called for null. */
-function readerOf(field: Field): Reader | undefined {
+export function plainReaderOf(field: Field): Reader | undefined {
   const { type } = field;
   if (DataType.isDecimal(type)) return decimalReader(field, type.scale);
   if (DataType.isDate(type))
@@ -49,7 +56,13 @@ function timestampReader(unit: TimeUnit): Reader {
   };
 }
 
-function readInterval(cell: Cell): unknown {
+export interface Interval {
+  readonly months: number;
+  readonly days: number;
+  readonly microseconds: bigint;
+}
+
+function readInterval(cell: Cell): Interval {
   const view = new DataView(bytesOfCell(cell as string).buffer);
   const microseconds = view.getBigInt64(8, true) / 1000n;
   return { months: view.getInt32(0, true), days: view.getInt32(4, true), microseconds };
