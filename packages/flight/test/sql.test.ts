@@ -194,7 +194,7 @@ test.each(["COMMIT", "ROLLBACK"] as const)(
   "an ingest of ADBC in any mode belongs to the transaction of its connection, until its %s",
   async (how) => {
     const { FAIL, APPEND, REPLACE } = pb.CommandStatementIngest_TableDefinitionOptions_TableExistsOption;
-    const ingest = (by: SqlClient, ifExists: number = APPEND) =>
+    const ingest = (by: SqlClient, ifExists: typeof FAIL | typeof APPEND | typeof REPLACE = APPEND) =>
       by.put(
         pb.CommandStatementIngestSchema,
         { schema: "s", table: "t", tableDefinitionOptions: { ifExists } },

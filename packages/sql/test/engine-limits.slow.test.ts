@@ -21,7 +21,7 @@ afterEach(() => {
 
 test("the engine refuses an older package of DuckDB, and names the remedy", async () => {
   checkBindings(duckdb);
-  const { vector_get_string_data: _, ...older } = duckdb;
+  const older = { library_version: duckdb.library_version };
   const check = async () => checkBindings(older);
   expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
     code: "KHONSU_SQL_ENGINE_ABSENT",
@@ -30,7 +30,7 @@ test("the engine refuses an older package of DuckDB, and names the remedy", asyn
 });
 
 test.each(["v1.5.0", "v3.0.0", "v20.1.0"])("the engine refuses the untested DuckDB %s", async (version) => {
-  const check = async () => checkBindings({ ...duckdb, library_version: () => version });
+  const check = async () => checkBindings({ library_version: () => version });
   expect(await check().catch((cause) => errorOf(faultOf(cause)))).toMatchObject({
     code: "KHONSU_SQL_ENGINE_ABSENT",
     message: expect.stringContaining(
