@@ -58,7 +58,7 @@ interface StoredParameter {
  * A value gets the inferred type if that holds it exactly, and otherwise its own type, as a literal does.
  *
  * @returns one row; undefined if the statement has no parameters
- * @throws SqlError `KHONSU_SQL_INVALID` if a value is missing or is no parameter, or if its column would round it
+ * @throws SqlError `KHONSU_SQL_INVALID` if a value is missing, is no parameter, or would be rounded
  */
 export function parameterRow(use: ParameterUse, given: Parameters = []): RecordBatch | undefined {
   const { fields } = use.parameters;

@@ -1,8 +1,6 @@
 /** Plans and runs a session's statements. The caller has waited for earlier ones of the transaction. */
-import { andThen } from "@khonsu/core/internal";
 import { runFlow } from "@khonsu/core/tables";
 import { type ChangeResult, changeRows } from "./change/change-statement.ts";
-import { keyFor } from "./definition/find-table.ts";
 import { runDefinition } from "./definition/run-definition.ts";
 import { aborted } from "./engine/engine.ts";
 import type { EngineHost } from "./query/engine-host.ts";
@@ -49,13 +47,7 @@ export class StatementRunner {
   change(request: RunRequest, call: SqlCall): Promise<ChangeResult> {
     if (call.signal?.aborted) throw aborted(call.signal);
     if (request.known!.definition !== undefined) return this.#define(request.known!, request.given, call);
-    return this.work.write(call, (snapshot) =>
-      andThen(runFlow(changeRows(this.host, snapshot, request)), (changed) => {
-        const { key } = changed.plan.target!.table.ref;
-        if (key !== undefined) call.transaction?.targets.add(key);
-        return changed;
-      }),
-    );
+    return this.work.write(call, (snapshot) => runFlow(changeRows(this.host, snapshot, request)));
   }
 
   async #define(plan: Plan, given: Given, call: SqlCall): Promise<ChangeResult> {
@@ -68,9 +60,6 @@ export class StatementRunner {
         definition,
         parameters,
       );
-      // A reload begins like this, whether or not the table exists.
-      if (definition.kind === "drop")
-        for (const table of definition.tables) call.transaction?.targets.add(keyFor(table));
       return { plan, count, rows: undefined };
     });
   }

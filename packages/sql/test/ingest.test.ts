@@ -82,7 +82,6 @@ test("the names of tables and columns ignore case, also those that the transacti
 
   const call = { transaction: await session.begin() };
   await run("create table Fresh (id bigint)", undefined, call);
-  expect(["fresh", "other"].map((table) => call.transaction.hasWritten({ table }))).toEqual([true, false]);
   const one = rows("id: int64", { id: 1 });
   await session.ingest(
     { table: "fresh", ifAbsent: "fail", ifPresent: "append" },

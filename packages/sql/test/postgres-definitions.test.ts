@@ -125,14 +125,6 @@ describe("TRUNCATE without an option", () => {
     expect([await ask("truncate children"), await ask("from parents")]).toEqual(["1", "1"]);
   });
 
-  test("counts as a write of an empty table", async () => {
-    await ask("create table vacant (id int)");
-    const transaction = await session.begin();
-    expect(await ask("truncate vacant", [], { transaction })).toBe("0");
-    expect(transaction.hasWritten({ table: "vacant" })).toBe(true);
-    await transaction.rollback();
-  });
-
   test("works in a store without batchTable", async () => {
     await script(`create table plain as from range(3); create table owners (id int primary key);
       create table pets (owner int references owners on delete cascade)`);

@@ -48,28 +48,9 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
     await expect(run(text!)).rejects.toMatchObject(VIOLATED);
     const transaction = await session.begin();
     await expect(run(text!, { transaction })).rejects.toMatchObject(VIOLATED);
-    expect(transaction.hasWritten({ table: "twice" })).toBe(false);
     await run("insert into twice values (3, 0)", { transaction });
     await transaction.commit();
     expect(await run("from twice")).toHaveLength(3);
-  });
-
-  test("a change counts for `hasWritten` if it succeeds, also without rows", async () => {
-    const transaction = await session.begin();
-    await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
-    await expect(run("insert into t values (1, 1)", { transaction })).rejects.toMatchObject(VIOLATED);
-    expect(transaction.hasWritten({ table: "t" })).toBe(false);
-    await run("delete from t where id = 9", { transaction });
-    expect(transaction.hasWritten({ table: "t" })).toBe(true);
-    await transaction.rollback();
-  });
-
-  test("a definition counts for `hasWritten`, also after another has failed", async () => {
-    const transaction = await session.begin();
-    await run("alter table t add column added int", { transaction });
-    await expect(run("alter table t add column n int", { transaction })).rejects.toThrow(/already has/);
-    expect(transaction.hasWritten({ table: "t" })).toBe(true);
-    await transaction.rollback();
   });
 
   test.for(["(1, 9)", "(9, 2)"])("the failed insert of %s hides no lost update", async (values) => {
@@ -102,14 +83,6 @@ describe.for(STORES)("$name", ({ store, session, run }) => {
       );
     for (let id = 8; id < 48; id += 4) await Promise.all([id, id + 1, id + 2, id + 3].map(upsert));
     expect(await run("from t")).toHaveLength(11);
-  });
-
-  test("without an effect, DROP TABLE counts for `hasWritten`, and CREATE TABLE does not", async () => {
-    const transaction = await session.begin();
-    await run("drop table if exists absent", { transaction });
-    await run("create table if not exists t (id int)", { transaction });
-    expect(["absent", "t"].map((table) => transaction.hasWritten({ table }))).toEqual([true, false]);
-    await transaction.rollback();
   });
 
   test("INSERT OR REPLACE fails if the inferred key repeats", async () => {

@@ -1,4 +1,4 @@
-/** Runs a change in its transaction: directly if the planner allows it, or with rows that the engine computes. */
+/** Runs a change in its transaction: directly if the planner allows it, or with rows from the engine. */
 import { concatBatches } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { type Flow, runFlow, wait } from "@khonsu/core/tables";

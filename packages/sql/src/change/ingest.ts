@@ -13,9 +13,10 @@ import {
 import { concatWidening, ownSchema, toRecordBatch } from "@khonsu/core/values";
 import { withCheckedText, withDefaultsOf, withNullsTyped } from "@khonsu/files/internal/values";
 import { columnsAt, fitted } from "../batches/fitted.ts";
-import { findNamedTable } from "../definition/find-table.ts";
 import { SqlError } from "../sql-error.ts";
+import { tableKeys } from "../tables/listing.ts";
 import { keyOf } from "../tables/names.ts";
+import { similarKey } from "../tables/similar-ref.ts";
 import type { Snapshot } from "../tables/snapshot.ts";
 import { readShape, type TableShape } from "../tables/table-shape.ts";
 import { isSameName } from "../text/clauses.ts";
@@ -106,7 +107,8 @@ export async function ingest(
 /** The key of the table that a statement would mean by this name, or else the key of a new one. */
 async function keyFor(snapshot: Snapshot, { schema, table }: IngestTarget): Promise<string> {
   const key = keyOf({ schema, name: table });
-  return (await findNamedTable(snapshot, key))?.key ?? key;
+  if ((await readShape(snapshot, { key })) !== undefined) return key;
+  return (await similarKey(snapshot, key, await tableKeys(snapshot))) ?? key;
 }
 
 /** Rows with the columns of a table. Those that they lack must have defaults. */

@@ -1,8 +1,6 @@
 /** A transaction of several statements. */
 import type { IsolationLevel, OpenTransaction } from "@khonsu/core";
 import type { SqlStore } from "../store.ts";
-import { keyOf } from "../tables/names.ts";
-import { canMean } from "../tables/similar-ref.ts";
 import { inOrder } from "./statement-order.ts";
 
 /** What a statement works on, with the keys that the transaction has written. */
@@ -13,8 +11,6 @@ export interface OpenSnapshot {
 }
 
 export class SqlTransaction {
-  /** The keys that an INSERT, UPDATE, DELETE or DROP TABLE has run on. @internal */
-  readonly targets: Set<string> = new Set();
   readonly #store: SqlStore;
   readonly #isolation: IsolationLevel | undefined;
   #open: OpenSnapshot | undefined;
@@ -46,12 +42,6 @@ export class SqlTransaction {
   /** Undefined before the first statement. @internal */
   get openTx(): OpenTransaction | undefined {
     return this.#open?.tx;
-  }
-
-  /** Whether a statement of the transaction has created, dropped or changed this table, even in no row. */
-  hasWritten({ schema, table }: { readonly schema?: string | undefined; readonly table: string }): boolean {
-    const key = keyOf({ schema, name: table });
-    return [...(this.#open?.written ?? []), ...this.targets].some((each) => canMean(key, each));
   }
 
   /** @throws KhonsuError such as `KHONSU_SERIALIZATION_FAILURE` if the commit is bound to fail */
