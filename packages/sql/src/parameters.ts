@@ -45,6 +45,8 @@ export interface ParameterUse {
   readonly untyped: readonly string[];
   /** By their names, those that a change can store. */
   readonly stored: ReadonlyMap<string, StoredParameter>;
+  /** The names of those that are operands of a change's `/`, whose meaning depends on their types. */
+  readonly divided: ReadonlySet<string>;
 }
 
 interface StoredParameter {
@@ -67,7 +69,9 @@ export function parameterRow(use: ParameterUse, given: Parameters = []): RecordB
   const untyped = new Set(use.untyped);
   const columns = fields.map((field, i) => {
     try {
-      return columnFor(checkedValue(values[i]), field, untyped.has(field.name), use.stored.get(field.name));
+      const value = checkedValue(values[i]);
+      const operand = use.divided.has(field.name) ? asOperand(field.name, value) : undefined;
+      return operand ?? columnFor(value, field, untyped.has(field.name), use.stored.get(field.name));
     } catch (error) {
       if (error instanceof NoParameter) throw invalid(`The parameter $${field.name} ${error.message}.`);
       throw error instanceof CellError ? invalid(error.message) : error;
@@ -106,7 +110,10 @@ function columnFor(
   for (const target of stored?.targets ?? []) inTypeOf(target, value, true);
   const { operandOf = "" } = stored ?? {};
   if (operandOf === "JSON" && membersOf(value) !== undefined) return inOwnType(name, jsonOf(value));
-  return (operandOf.startsWith("DECIMAL") ? asDecimal(name, value) : undefined) ?? inOwnType(name, value);
+  return (
+    (operandOf.startsWith("DECIMAL") && typeof value === "number" ? asDecimal(name, value) : undefined) ??
+    inOwnType(name, value)
+  );
 }
 
 /** Undefined if the engine has to cast the value, or compare it in its own type. */
@@ -131,10 +138,17 @@ function inOwnType(name: string, value: Checked): Data {
 
 /** As a double, 1.1 would make `price * ?` a double too, which can round to another cent than the decimal. */
 function asDecimal(name: string, value: Checked): Data | undefined {
-  const digits = typeof value === "number" ? digitsOf(String(value)) : undefined;
+  const digits = typeof value === "number" || typeof value === "string" ? digitsOf(String(value)) : undefined;
   if (digits === undefined || digits.decimals === 0 || digits.decimals > NUMERIC_SCALE) return undefined;
   const type = new Decimal(digits.decimals, digits.whole + digits.decimals, 128);
-  return buildColumn(new Field(name, type, true), [value as number]);
+  return buildColumn(new Field(name, type, true), [value as number | string]);
+}
+
+/** Drivers pass decimals and large integers as text, which the macro for `/` does not take for a number. */
+function asOperand(name: string, value: Checked): Data | undefined {
+  if (typeof value !== "string") return undefined;
+  const [, integer] = /^([+-]?\d+)(?:\.0*)?$/.exec(value) ?? [];
+  return integer === undefined ? asDecimal(name, value) : inOwnType(name, BigInt(integer));
 }
 
 function checkHex(value: Checked): void {

@@ -33,7 +33,8 @@ test.for(TYPES)("a column of %s gets the same from every position", async (type)
     try {
       await ask(text, (text.includes("$2") ? [value, [1]] : [value]) as Parameter[], { tx });
     } catch (error) {
-      return expect(codeOf(error), `${text}: ${inspect(value)}: ${error}`).toBe("KHONSU_SQL_INVALID");
+      expect(codeOf(error), `${text}: ${inspect(value)}: ${error}`).toBe("KHONSU_SQL_INVALID");
+      return undefined;
     }
     return await ask("select v::text from t", [], { tx });
   };

@@ -110,3 +110,24 @@ test("a failure for a later row of parameters undoes the earlier ones, and leave
     expect(await ask("from t", [], { tx })).toBe(BEFORE);
   });
 });
+
+test("a quotient works in HAVING, and takes a number that is passed as text", async () => {
+  expect(await ask("insert into t (id) select 2 from t group by id having avg(n) / 2 > 3")).toBe("1");
+  const text = "update t set p = p / ?, n = n / ? where id = 1 returning p, n";
+  expect(await ask(text, ["0.5", "7"])).toBe("4.02,1");
+});
+
+test("a change can group and sort by the time", async () => {
+  expect(await ask("insert into t (id, s) select 2, now() from t group by now() order by now()")).toBe("1");
+});
+
+test("a real column does not round a parameter for its other uses", async () => {
+  await ask("create or replace table u as select 0::real as f, 0.1::double as d");
+  expect(await ask("update u set f = $1, d = $1 + 0 where d = $1 returning d", [0.1])).toBe("0.1");
+});
+
+test("a change of no rows succeeds for nested columns", async () => {
+  await db.transact((tx) => tx.write("nested", rows("tags: list<dictionary<utf8>>", { tags: ["a"] })));
+  expect(await ask("insert into nested from nested where false")).toBe("0");
+  expect(await ask("update nested set tags = tags where false returning tags")).toBe("");
+});

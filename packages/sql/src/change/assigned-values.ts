@@ -39,7 +39,11 @@ export class AssignedValues {
     const { fields } = table.schemaOfRows;
     const computed = columns.filter(({ isComputed }) => isComputed);
     const nullable = computed.map(({ position }) => fields[position]!.clone({ nullable: true }));
-    const fitted = computed.length === 0 ? [] : fittedFrom(result, start, new Schema(nullable)).data.children;
+    // The nested columns of an empty result have no children.
+    const fitted =
+      computed.length === 0 || numRows === 0
+        ? []
+        : fittedFrom(result, start, new Schema(nullable)).data.children;
     this.#table = table;
     this.#columns = columns
       .map((column): Filled => {

@@ -31,6 +31,13 @@ export const NOW = -1;
 
 const CLOCKS: readonly unknown[] = ["now", "get_current_timestamp", "transaction_timestamp"];
 
+const ZONED: TreeNode = {
+  class: "TYPE",
+  type: "TYPE",
+  type_name: "TIMESTAMPTZ",
+  qualified_name: { path: ["TIMESTAMPTZ"] },
+};
+
 /** The new row of DO UPDATE is one struct, so that a name without a table still means the stored row. */
 const EXCLUDED = "khonsu:excluded";
 
@@ -132,8 +139,13 @@ export class QueryWriter {
     const position = node.class === "PARAMETER" ? this.positionOf(node) : this.#isNow(node) ? NOW : undefined;
     if (position === undefined) return node;
     const identifier = String(this.#numbers.getOrInsert(position, this.#numbers.size + 1));
-    const { alias } = node;
-    return { class: "PARAMETER", type: "VALUE_PARAMETER", identifier, ...(alias !== undefined && { alias }) };
+    const parameter = { class: "PARAMETER", type: "VALUE_PARAMETER", identifier };
+    // GROUP BY and ORDER BY take `now()`, but no bare parameter.
+    const own =
+      position === NOW
+        ? { class: "CAST", type: "OPERATOR_CAST", child: parameter, type_expr: ZONED }
+        : parameter;
+    return node.alias === undefined ? own : { ...own, alias: node.alias };
   }
 
   #isNow(node: TreeNode): boolean {

@@ -18,6 +18,10 @@ export interface ParameterRoles {
   readonly assigned: ReadonlyMap<string, ReadonlySet<number>>;
   /** The column whose value is computed from a parameter. */
   readonly operands: ReadonlyMap<string, number>;
+  /** Those that occur more than once. */
+  readonly repeated: ReadonlySet<string>;
+  /** The operands of `/`. */
+  readonly divided: ReadonlySet<string>;
 }
 
 /** An expression whose value a column can get. */
@@ -36,7 +40,14 @@ export function parameterRolesIn(root: TreeNode, columns: readonly Column[]): Pa
       assigned.getOrInsert(foldedName(value.identifier!), new Set()).add(position);
     else if (value.class !== "CONSTANT") for (const name of storedIn(value)) operands.set(name, position);
   }
-  return { stored: storedIn(root), assigned, operands };
+  const [seen, repeated, divided] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  eachNode(root, ({ identifier, function_name: name, arguments: given = [] }) => {
+    if (identifier !== undefined)
+      (seen.has(foldedName(identifier)) ? repeated : seen).add(foldedName(identifier));
+    for (const { expression } of name === "/" ? given : [])
+      if (expression.identifier !== undefined) divided.add(foldedName(expression.identifier));
+  });
+  return { stored: storedIn(root), assigned, operands, repeated, divided };
 }
 
 function storedIn(root: TreeNode): ReadonlySet<string> {

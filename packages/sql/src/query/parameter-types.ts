@@ -11,7 +11,14 @@ import type { Column } from "../tables/columns.ts";
 import { foldedName } from "../text/clauses.ts";
 import { spell } from "./speller.ts";
 
-const NO_ROLES: ParameterRoles = { stored: new Set(), assigned: new Map(), operands: new Map() };
+const NONE: ReadonlySet<string> = new Set();
+const NO_ROLES: ParameterRoles = {
+  stored: NONE,
+  assigned: new Map(),
+  operands: new Map(),
+  repeated: NONE,
+  divided: NONE,
+};
 
 /** The parameters as the engine has inferred them. */
 type Inferred = Pick<ParameterUse, "parameters" | "untyped">;
@@ -25,7 +32,7 @@ export async function parameterUseOf(
   signal: AbortSignal | undefined,
 ): Promise<ParameterUse> {
   const { fields } = inferred.parameters;
-  if (root === undefined || fields.length === 0) return { ...inferred, stored: new Map() };
+  if (root === undefined || fields.length === 0) return { ...inferred, stored: new Map(), divided: NONE };
   const roles = columns === undefined ? NO_ROLES : parameterRolesIn(root, columns);
   const untyped = new Set(inferred.untyped.map(foldedName));
   const casts = await castTypes(engine, root, untyped, signal);
@@ -43,13 +50,17 @@ export async function parameterUseOf(
     const operandOf = columns?.[roles.operands.get(foldedName(name)) ?? -1]?.type;
     return roles.stored.has(foldedName(name)) ? [[name, { targets: targets[i]!, operandOf }] as const] : [];
   });
-  // A value for columns of several types keeps its own.
+  const divided = new Set(fields.flatMap(({ name }) => (roles.divided.has(foldedName(name)) ? name : [])));
+  // A value keeps its own type for columns of several types, and if a `real` would round it for its other uses.
   const isUntyped = ({ name }: Field, i: number) =>
-    targets[i]!.length === 0 ? untyped.has(foldedName(name)) : targets[i]!.length > 1;
+    divided.has(name) ||
+    (roles.repeated.has(foldedName(name)) && types[i]!.some((type) => /\bFLOAT\b/.test(type))) ||
+    (targets[i]!.length === 0 ? untyped.has(foldedName(name)) : targets[i]!.length > 1);
   return {
     parameters: new Schema(fields.map((field, i) => (targets[i]!.length === 1 ? targets[i]![0]! : field))),
     untyped: fields.filter(isUntyped).map(({ name }) => name),
     stored: new Map(stored),
+    divided,
   };
 }
 

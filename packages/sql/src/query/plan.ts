@@ -124,6 +124,7 @@ export async function planStatement(
       parameters,
       untyped: inner?.untyped ?? [],
       stored: new Map(),
+      divided: new Set(),
       tables: [],
       target: undefined,
       route: ENGINE_ONLY,

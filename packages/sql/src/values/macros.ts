@@ -29,11 +29,14 @@ function unless(refusals: readonly (readonly [string, string])[], value: string)
 
 const quotient = (problem: string): string => `a || ' / ' || b || ${quotedText(problem)}`;
 const BY_ZERO = ["b = 0", quotient(" is a division by zero. Divide by nullif(b, 0) to get null.")] as const;
-const INEXACT = quotient(
-  " has no exact quotient. Write a // b to drop the remainder of integers, or a::float8 / b for a floating-point quotient.",
-);
+const FLOATING = "a::float8 / b for a floating-point quotient.";
+const INEXACT = quotient(` has no exact quotient. Write a // b to drop the remainder, or ${FLOATING}`);
+const TOO_LONG = quotient(` has no exact quotient of at most 15 digits and 10 places. Write ${FLOATING}`);
 /** The engine divides decimals as doubles, of which 15 digits are reliable. */
 const DECIMAL_QUOTIENT = "TRY_CAST(printf('%.15g', a / b) AS DECIMAL(38, 10))";
+
+/** In HAVING, the engine would take `"khonsu:pair".dividend` for the column of a table. */
+const OPERANDS = `struct_extract("khonsu:pair", 'dividend'), struct_extract("khonsu:pair", 'divisor')`;
 
 /**
  * The first two parameters of the inner macro only choose its form, since a parameter with a type casts its
@@ -43,12 +46,11 @@ export const MACROS: string = `
   CREATE MACRO ${pathOf("khonsu:quotient")}
     (x HUGEINT, y HUGEINT, a, b) AS ${unless([BY_ZERO, ["a % b <> 0", INEXACT]], "a // b")},
     (x DECIMAL, y DECIMAL, a, b) AS
-      ${unless([BY_ZERO, [`TRY(${DECIMAL_QUOTIENT} * b = a) IS NOT TRUE`, INEXACT]], DECIMAL_QUOTIENT)},
+      ${unless([BY_ZERO, [`TRY(${DECIMAL_QUOTIENT} * b = a) IS NOT TRUE`, TOO_LONG]], DECIMAL_QUOTIENT)},
     (x, y, a, b) AS ${unless([BY_ZERO], "a / b")};
   CREATE MACRO ${pathOf(DIVIDE)}(a, b) AS list_transform(
     [struct_pack(dividend := a, divisor := b)],
-    lambda "khonsu:pair": ${pathOf("khonsu:quotient")}(
-      "khonsu:pair".dividend, "khonsu:pair".divisor, "khonsu:pair".dividend, "khonsu:pair".divisor))[1];
+    lambda "khonsu:pair": ${pathOf("khonsu:quotient")}(${OPERANDS}, ${OPERANDS}))[1];
   CREATE MACRO ${pathOf(WITHIN_LENGTH)}(a, n) AS list_transform([a], lambda "khonsu:text": ${unless(
     [
       [
