@@ -51,7 +51,7 @@ export async function parameterUseOf(
     return roles.stored.has(foldedName(name)) ? [[name, { targets: targets[i]!, operandOf }] as const] : [];
   });
   const divided = new Set(fields.flatMap(({ name }) => (roles.divided.has(foldedName(name)) ? name : [])));
-  // A value keeps its own type for columns of several types, and if a `real` would round it for its other uses.
+  // A value keeps its own type for columns of several types, and if a `real` would round it for other uses.
   const isUntyped = ({ name }: Field, i: number) =>
     divided.has(name) ||
     (roles.repeated.has(foldedName(name)) && types[i]!.some((type) => /\bFLOAT\b/.test(type))) ||
