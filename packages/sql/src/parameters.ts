@@ -74,7 +74,10 @@ export function parameterRow(use: ParameterUse, given: Parameters = []): RecordB
       return operand ?? columnFor(value, field, untyped.has(field.name), use.stored.get(field.name));
     } catch (error) {
       if (error instanceof NoParameter) throw invalid(`The parameter $${field.name} ${error.message}.`);
-      throw error instanceof CellError ? invalid(error.message) : error;
+      if (!(error instanceof CellError)) throw error;
+      throw invalid(
+        error.message.replace(`column ${JSON.stringify(field.name)}`, () => `parameter $${field.name}`),
+      );
     }
   });
   const typed = fields.map(({ name }, i) => new Field(name, columns[i]!.type, true));
