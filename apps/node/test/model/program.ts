@@ -233,9 +233,14 @@ export function generateProgram(
     return random.pick([
       () => {
         const added = table === "t/plain" ? nextId++ : id;
-        return `insert into ${name} (id, n, u, k) values (${added}, ${n}, '${u()}', '${textOf(keyKind, added)}')`;
+        const update = `do update set n = (${name}.n + excluded.n) % ${NS}`;
+        const clauses = ["", " on conflict do nothing", ` on conflict (${KEYS[keyKind]}) ${update}`];
+        const clause = table === "t/plain" ? "" : clauses[id % clauses.length];
+        // A function sends the statement to DuckDB.
+        const value = n % 2 === 0 ? n : `abs(${n})`;
+        return `insert into ${name} (id, n, u, k) values (${added}, ${value}, '${u()}', '${textOf(keyKind, added)}')${clause}`;
       },
-      () => `update ${name} set n = (n + 1) % ${NS} where id between ${id} and ${id + 5}`,
+      () => `update ${name} set n = (2 * n + 2) / 2 % ${NS} where id between ${id} and ${id + 5}`,
       () => `update ${name} set u = '${u()}' where id = ${id}`,
       () => `delete from ${name} where n = ${n} and id not in (select id from ${other} where u like 'u1%')`,
       () => `select id, n, u from ${name} where n >= ${n} or id = ${id} order by id`,

@@ -40,7 +40,9 @@ export class SqliteModel {
   }
 
   /** The rows of a query, the number of changed rows, or the code of an error. */
-  statement(text: string): unknown {
+  statement(given: string): unknown {
+    // The column `id` determines every kind of key, and is the model's only one.
+    const text = given.replace(/on conflict \(.*?\)/, "on conflict (id)");
     return this.#atomically(() => (text.startsWith("select") ? this.#all(text) : this.#run(text)));
   }
 

@@ -163,7 +163,7 @@ export async function planStatement(
 }
 
 /** The tree takes hundreds of bytes for each token. A longer query goes to the engine without one. */
-const TREE_TOKENS_MAX = 50_000;
+const QUERY_TOKENS_MAX = 50_000;
 const VERBS = ["insert", "update", "delete"];
 
 function beginsChange(tokens: readonly Token[]): boolean {
@@ -193,7 +193,7 @@ async function treeIfNeeded(
 ): Promise<TreeNode | undefined> {
   const needsLook = (token: Token) =>
     isWord(token, ...VERBS, "like", "ilike") || (isName(token) && isSameName(token.text, ROWID));
-  if (tokens.length > TREE_TOKENS_MAX && !tokens.some(needsLook)) return undefined;
+  if (tokens.length > QUERY_TOKENS_MAX && !tokens.some(needsLook)) return undefined;
   checkTreeSize(tokens);
   return treeOf(engine, text, signal);
 }
