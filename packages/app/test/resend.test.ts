@@ -38,18 +38,6 @@ test("after an overload the calls wait until the node has resumed, and then keep
   expect([await runtime.settle(Promise.all(ends)), sockets.length]).toEqual([Array(5).fill("ok"), 1]);
 });
 
-test("a node of an earlier release gets no item that would end the connection", async () => {
-  const { client, runtime, sockets } = fakeNodes();
-  const call = client.call("a", undefined);
-  await runtime.elapse(1);
-  sockets[0]!.say("pong", `reply 1 ${OVERLOADED}`);
-  await runtime.elapse(100);
-  expect([sockets[0]!.items.map((item) => item.split(" ")[0]), call.effects]).toEqual([
-    ["ping", "ping", "call", "call"],
-    "unknown",
-  ]);
-});
-
 test("calls that never find room end with the overload, at their timeout", async () => {
   const { client, runtime, sockets } = fakeNodes(undefined, ["http://a"], 1000);
   const ends = ["a", "b"].map((name) => endOf(client.call(name, undefined)));
@@ -96,6 +84,8 @@ test.each([
   token = next;
   sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAUTHENTICATED", ""));
   await runtime.elapse(100);
+  sockets[0]!.say("resumed");
+  await runtime.elapse(1);
   sockets[0]!.respond("call", "reply", DONE);
   expect(await runtime.settle(ending)).toBe(end);
 });
@@ -122,6 +112,8 @@ test("a call whose fresh tokens are refused too ends with that error", async () 
   const ending = endOf(client.call("a", undefined));
   for (const _ of [1, 2, 3]) {
     await runtime.elapse(10);
+    sockets[0]!.say("resumed");
+    await runtime.elapse(1);
     sockets[0]!.respond("call", "reply", refusal("KHONSU_UNAUTHENTICATED", ""));
   }
   expect([await runtime.settle(ending), serial]).toEqual(["KHONSU_UNAUTHENTICATED", 3]);

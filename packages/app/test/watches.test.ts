@@ -37,6 +37,8 @@ test.each([refusal("KHONSU_UNAVAILABLE", ""), '{"error":{"message":"","code":"KH
     const call = client.call("add", undefined).reply;
     for (let second = 0; second < 7 && sockets.length === 1; second++) {
       await runtime.elapse(1);
+      sockets[0]!.say("resumed");
+      await runtime.elapse(1);
       sockets[0]!.respond("call", "reply", reply);
       await runtime.elapse(1000);
     }
