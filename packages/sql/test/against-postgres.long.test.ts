@@ -22,6 +22,7 @@ const KNOWN_REFUSALS = [
   // PostgreSQL cuts off spaces, and in a cast any text.
   /too long for (the column|its cast)/,
   /The bytes .* are ambiguous/,
+  /Invalid hex escape code .* string "\\x"/,
   // PostgreSQL rounds a parameter to the type of its column.
   /has more (than 4 digits after the decimal point|digits than the column's float type can hold)/,
   // PostgreSQL allows two new rows with one key if WHERE rules out an update.

@@ -14,7 +14,7 @@ const BYTES = /\b(blob|bytea|binary|varbinary)\b/i;
 
 /** A single byte means the same in both. */
 export function isHexOfBytes(text: string): boolean {
-  return /^\\x(\s*[\da-f]{2}[\da-f\s]+)?$/i.test(text);
+  return /^\\x\s*[\da-f]{2}[\da-f\s]+$/i.test(text);
 }
 
 export function hexRefused(text: string): SqlError {
