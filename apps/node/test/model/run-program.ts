@@ -125,6 +125,7 @@ class Run {
     else await this.#restart();
     if (readsWhole && this.#values.columns.isPartitioned === true)
       assert.deepEqual(await this.#transact((tx) => layoutFaults(tx, "t/declared")), []);
+    if (readsWhole) await this.#writeUnfit();
     await this.#followWatch();
     await this.#followLive();
     await this.#readSnapshots((snapshot) => snapshot.actions-- === 0);
@@ -138,6 +139,15 @@ class Run {
       );
       assert.deepEqual(this.#watched.rowsOf(table), expected, `The watch of ${table} differs`);
     }
+  }
+
+  /** A write through a row type is refused if the table lacks one of its rules (TB-33). */
+  async #writeUnfit(): Promise<void> {
+    const [type, row] = [this.#values.checked["t/declared"], this.#values.stored({ id: 0, n: -1, u: null })];
+    await assert.rejects(
+      this.#transact((tx) => tx.table("t/declared", type).upsert(row)),
+      /defineTable/,
+    );
   }
 
   async #convert(layout: Layout): Promise<void> {

@@ -87,9 +87,6 @@ export class Steps {
         }[step.call];
         const code = /SCHEMA_MISMATCH|INVALID_OPTION|KEY_COLUMN_MISSING/;
         await assert.rejects(async () => call(), { code, message: /extra/ });
-        // A row type with a rule that the table lacks writes nothing either (TB-33).
-        const checked = tx.table(step.table, values.checked[step.table]);
-        await assert.rejects(async () => checked.upsert(values.stored(step.row)), /defineTable/);
         return REFUSED;
       }
       case "null": {
