@@ -41,18 +41,18 @@ export type Parameters = readonly Parameter[] | { readonly [name: string]: Param
 export interface ParameterUse {
   /** One field for each parameter, with the type of its column, or the one that the engine has inferred. */
   readonly parameters: Schema;
-  /** The names of those that have no such type. */
+  /** The names of the parameters that have no such type. */
   readonly untyped: readonly string[];
-  /** By their names, those that a change can store. */
+  /** The parameters that a change can store, by their names. */
   readonly stored: ReadonlyMap<string, StoredParameter>;
-  /** The names of those that are operands of a change's `/`, whose meaning depends on their types. */
+  /** The parameters that are operands of a change's `/`, whose meaning depends on their types. */
   readonly divided: ReadonlySet<string>;
 }
 
 interface StoredParameter {
   /** The types of the columns and casts that get its value as it is. */
   readonly targets: readonly Field[];
-  /** The SQL type of a column whose value is computed from it. */
+  /** The SQL type of a column whose value is computed from the parameter. */
   readonly operandOf: string | undefined;
 }
 

@@ -58,7 +58,7 @@ interface Clauses {
 interface ClauseTexts {
   /** WITH, or nothing. */
   readonly head: string;
-  /** It has the column `POSITION`. */
+  /** The source of the rows, which has the column `POSITION`. */
   readonly from: string;
   /** With its keyword, or nothing. */
   readonly where: string;

@@ -41,7 +41,8 @@ export async function runInsert(run: ChangeRun): Promise<Changed> {
       return await mergeRows(run, keyed, proposed);
     } catch (error) {
       // Under read committed the colliding row may have been committed after the statement looked for it.
-      // That shows before the write. The rules are verified within it, and would fail again.
+      // Such a collision is found before the write begins. An error after that comes from the table's
+      // rules, which another attempt would violate again.
       const isCollision = isKhonsuError(error, "KHONSU_CONSTRAINT_VIOLATED") && !keyed.hasBegunWrite;
       if (attempt === ATTEMPTS_MAX || !isCollision) throw error;
     }
@@ -141,7 +142,7 @@ async function mergeRows(run: ChangeRun, writer: TableWriter, proposed: Assigned
 interface Updates {
   /** The positions of the stored rows that meet the condition of DO UPDATE. */
   readonly at: ArrayLike<number>;
-  /** Their assigned columns. Undefined if there is no such row. */
+  /** The assigned columns of the rows in `at`. Undefined if `at` is empty. */
   readonly values: RecordBatch | undefined;
 }
 

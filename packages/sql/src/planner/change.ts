@@ -54,7 +54,7 @@ export function targetOf({ table, table_ref: ref, qualified_name: name }: TreeNo
   return typeof table === "object" ? table : (ref ?? { type: "BASE_TABLE", qualified_name: name! });
 }
 
-/** That of an UPDATE or of DO UPDATE. */
+/** The SET clause of an UPDATE or of DO UPDATE. */
 export function setClauseOf(root: TreeNode): TreeNode | undefined {
   return root.set_info ?? root.on_conflict_info?.set_info;
 }

@@ -12,13 +12,13 @@ import { eachNode } from "./tree-members.ts";
 
 /** Parameters are identified by their folded names, and columns by their positions in the target. */
 export interface ParameterRoles {
-  /** Those outside of conditions, whose values can reach a column. */
+  /** The parameters outside of conditions, whose values can reach a column. */
   readonly stored: ReadonlySet<string>;
   /** The columns that can get the value of a parameter as it is. */
   readonly assigned: ReadonlyMap<string, ReadonlySet<number>>;
   /** The column whose value is computed from a parameter. */
   readonly operands: ReadonlyMap<string, number>;
-  /** Those that occur more than once. */
+  /** The parameters that occur more than once. */
   readonly repeated: ReadonlySet<string>;
   /** The operands of `/`. */
   readonly divided: ReadonlySet<string>;
