@@ -70,7 +70,7 @@ export function duckDbSum(rows: number): Subject {
       const connection = await duckdb.connect(database);
       await duckdb.query(
         connection,
-        `CREATE TABLE flight AS SELECT range::INTEGER AS id, range / 4 AS price FROM range(${rows})`,
+        `CREATE TABLE flight AS SELECT range::INTEGER AS id, range::DOUBLE / 4 AS price FROM range(${rows})`,
       );
       const prepared = await duckdb.prepare(connection, "SELECT sum(price) FROM flight");
       return {

@@ -12,7 +12,8 @@ export async function clientMemory(rows: number): Promise<Detail> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const node = await startNode(directory, address);
   try {
-    const columns = "range as id, 'city ' || range % 8 as city, range / 10 as km, 'trip ' || range as note";
+    const columns =
+      "range as id, 'city ' || range % 8 as city, range::double / 10 as km, 'trip ' || range as note";
     await runCommand(
       directory,
       address,
