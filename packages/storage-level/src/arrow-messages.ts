@@ -89,12 +89,15 @@ export function encodeStream(batch: RecordBatch): Encoded {
  * The batches of `count` record batch messages under `schema`, which is a schema message. Views of `content`.
  */
 export function decodeBatches(schema: Uint8Array, content: Uint8Array, count: number): RecordBatch[] {
-  if (!decodedSchemas.has(schema)) decodedSchemas.set(schema, decodeSchema(schema));
-  return exactly(count, readFlatBatches(decodedSchemas.get(schema)!, content) ?? read([schema, content]));
+  return exactly(count, readFlatBatches(schemaOf(schema), content) ?? read([schema, content]));
 }
 
-/** By message. Opening a reader costs more than a small batch. */
 const decodedSchemas = new WeakMap<Uint8Array, Schema>();
+
+/** Like `decodeSchema`, once for each message. Opening a reader costs more than a small batch. */
+export function schemaOf(message: Uint8Array): Schema {
+  return decodedSchemas.getOrInsertComputed(message, decodeSchema);
+}
 
 /** The batches of `count` length-prefixed streams. Views of `content`. */
 export function decodeStreams(content: Uint8Array, count: number): RecordBatch[] {

@@ -19,6 +19,12 @@ export function checksumOf(recordKey: Uint8Array, value: Uint8Array): number {
   return crc32(value.subarray(4), crc32(recordKey));
 }
 
+/** The CRC-32 of the bytes of a block. */
+export function checksumOfPieces(pieces: readonly Uint8Array[]): number {
+  // zlib returns 0 for a buffer without memory, whatever the seed.
+  return pieces.reduce((sum, piece) => (piece.length === 0 ? sum : crc32(piece, sum)), 0);
+}
+
 /** A 32-bit digest of a record with this checksum. */
 export function digestOf(checksum: number): number {
   let h = checksum;

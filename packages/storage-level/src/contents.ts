@@ -9,12 +9,14 @@
 import type { CommitTimestamp } from "@khonsu/core";
 import type { RecordBatch } from "@khonsu/core/apache-arrow";
 import { LargeMap } from "@khonsu/core/isolation";
-import { HEAD_KEY, segmentKey } from "./key-codec.ts";
+import type { RowSize } from "./images/row-size.ts";
+import { HEAD_KEY, segmentKey, TAG } from "./key-codec.ts";
 import { encodeShortHead } from "./record.ts";
 import { type Counted, RecordCounter } from "./record-counter.ts";
 import type { SchemaTable } from "./schema-table.ts";
 import { type Part, packed } from "./segments/segment-part.ts";
-import type { Extent } from "./tables/stored-table.ts";
+import type { StoredTable } from "./tables/stored-table.ts";
+import type { TableChange } from "./tables/table-change.ts";
 import { TableDirectory } from "./tables/table-directory.ts";
 import type { Totals } from "./totals.ts";
 import type { WriteBatch } from "./write-batch.ts";
@@ -70,13 +72,35 @@ export class StoreContents {
     this.#counter.count(segment);
   }
 
-  extentOfSegments(key: string): Extent {
-    const extent = { rows: 0, bytes: 0 };
-    for (const { rows, bytes } of this.segments(key)) {
-      extent.rows += rows;
-      extent.bytes += bytes;
+  /** The average size of a row in the key's segments, and in its records of chunks and rows. */
+  rowSizeWithoutImage(key: string): RowSize {
+    const earlier = this.tables.get(key)?.earlierRecords.map(({ counted }) => counted) ?? [];
+    let [rows, bytes] = [0, 0];
+    for (const record of this.segments(key).concat(earlier)) {
+      rows += record.rows;
+      bytes += record.bytes;
     }
-    return extent;
+    return { bytes: rows === 0 ? 0 : Math.ceil(bytes / rows), wide: [] };
+  }
+
+  /** Writes a group's changes to a table. @param timestamp that of the last of them */
+  changeTable(key: string, change: TableChange, timestamp: number, batch: WriteBatch): StoredTable {
+    let stored = this.tables.get(key);
+    if (stored === undefined) {
+      stored = this.tables.create(key);
+      stored.rowSize = this.rowSizeWithoutImage(key);
+    }
+    if (change.mutations === undefined) this.retireSegments(stored, batch);
+    this.tables.change(stored, change, timestamp, batch);
+    return stored;
+  }
+
+  /** Deletes the segments of a table that gets an image in the same batch. */
+  retireSegments(stored: StoredTable, batch: WriteBatch): void {
+    stored.addDeadRanges(
+      this.segments(stored.key).map((counted, number) => ({ tag: TAG.segment, number, counted })),
+    );
+    this.#deleteSegments(stored.key, batch);
   }
 
   /**
@@ -117,10 +141,10 @@ export class StoreContents {
   /** Deletes the key with all of its records. */
   delete(key: string, batch: WriteBatch): void {
     this.tables.delete(key, batch);
-    this.deleteSegments(key, batch);
+    this.#deleteSegments(key, batch);
   }
 
-  deleteSegments(key: string, batch: WriteBatch): void {
+  #deleteSegments(key: string, batch: WriteBatch): void {
     const segments = this.#segments.get(key);
     if (segments === undefined) return;
     this.#discardFrom(0, key, segments, batch);

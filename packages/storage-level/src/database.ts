@@ -33,6 +33,8 @@ export interface LevelDatabase {
     readonly gte?: Uint8Array;
     readonly lt?: Uint8Array;
   }): AsyncIterable<[Uint8Array, Uint8Array]>;
+  /** Frees the space of the deleted records from one key to another. @internal */
+  compact?(first: Uint8Array, last: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 

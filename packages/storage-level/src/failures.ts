@@ -52,6 +52,11 @@ export function isLackOfSpace(error: unknown): boolean {
   return isNamed || isLackOfSpace(error.cause);
 }
 
+/** Whether the process or the system has too many open files. */
+export function lacksDescriptors(error: unknown): boolean {
+  return levelCodeOf(error) === "EMFILE" || levelCodeOf(error) === "ENFILE";
+}
+
 /** The caller's signal has ended the wait for the lock of a database. */
 export function waitAborted(location: string, cause: unknown): KhonsuError {
   return new KhonsuError("KHONSU_ABORTED", `The wait for ${location} was aborted by its signal`, { cause });

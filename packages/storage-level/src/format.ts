@@ -20,7 +20,7 @@ export interface Format {
   readonly journal?: boolean;
 }
 
-const STORE_VERSION = 6;
+const STORE_VERSION = 7;
 
 /** The layout in which every store is written. */
 export function storeFormat(isJournaled: boolean): Format {

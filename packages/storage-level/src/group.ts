@@ -49,15 +49,21 @@ function afterRows(
   mutation: RowsMutation,
   timestamp: CommitTimestamp,
 ): KeyChange {
-  const { key, changes, table } = mutation;
+  const { key, changes } = mutation;
   if (changes === undefined)
-    return { kind: "put", timestamp, chunks: [], table: { mutations: undefined, table } };
+    return { kind: "put", timestamp, chunks: [], table: { mutations: undefined, last: mutation } };
   if (earlier?.kind === "delete") throw new TypeError(`Cannot change rows of a deleted key: ${key}`);
   if (earlier?.table === undefined)
-    return { kind: "append", chunks: [], ...earlier, timestamp, table: { mutations: [mutation], table } };
+    return {
+      kind: "append",
+      chunks: [],
+      ...earlier,
+      timestamp,
+      table: { mutations: [mutation], last: mutation },
+    };
   // The change belongs to this group, so it grows in place.
   earlier.timestamp = timestamp;
-  earlier.table.table = table;
+  earlier.table.last = mutation;
   earlier.table.mutations?.push(mutation);
   return earlier;
 }

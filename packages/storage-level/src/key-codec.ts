@@ -7,10 +7,22 @@
 import { Buffer } from "./buffer.ts";
 
 /** The kinds of records: the first byte of their keys. The check at open reads them in this order. */
-export const TAG = { format: 1, head: 2, schema: 3, segment: 4, table: 5, chunk: 6, row: 7, log: 8 } as const;
+export const TAG = {
+  format: 1,
+  head: 2,
+  schema: 3,
+  segment: 4,
+  table: 5,
+  chunk: 6,
+  row: 7,
+  log: 8,
+  logWithChunks: 9,
+  image: 10,
+  pack: 11,
+} as const;
 
 /** The records that belong to a key of the store. */
-type KeyTag = typeof TAG.segment | typeof TAG.table | typeof TAG.chunk | typeof TAG.row | typeof TAG.log;
+export type KeyTag = (typeof TAG)[Exclude<keyof typeof TAG, "format" | "head" | "schema">];
 
 /** The record with the format of the database. */
 export const FORMAT_KEY: Uint8Array = Uint8Array.of(TAG.format);

@@ -2,6 +2,7 @@
 import { KhonsuError, type LoadProgress } from "@khonsu/core";
 import type { Schema } from "@khonsu/core/apache-arrow";
 import { refuseUnknownOptions } from "@khonsu/core/platform";
+import type { PackFiles } from "./images/pack.ts";
 
 export interface LevelStorageOptions {
   /** The directory of the database, or its name in a browser. It is created if it does not exist. */
@@ -26,7 +27,10 @@ export interface LevelStorageOptions {
   readonly signal?: AbortSignal;
   /** Called periodically during the check at open, and once at its end. */
   readonly onProgress?: (progress: LoadProgress) => void;
-  /** Loads a store with keys that cannot be decoded, in order to copy its data. Default: loading fails. */
+  /**
+   * Loads a store with keys that cannot be decoded, in order to copy its data. All indexes are then built
+   * from the rows. Default: loading fails.
+   */
   readonly salvage?: SalvageOptions | undefined;
 }
 
@@ -40,8 +44,18 @@ export interface SalvageOptions {
 /** The options of a storage over any database. */
 export interface OpenedStorageOptions extends Pick<LevelStorageOptions, "sync" | "onProgress" | "salvage"> {
   /** The disk of the database. Default: it is never full. */
-  readonly space?: { refusal(): KhonsuError | undefined } | undefined;
+  readonly space?:
+    | {
+        refusal(): KhonsuError | undefined;
+        /** Whether a checkpoint may write so many bytes now. It may use half of the reserve. @internal */
+        hasRoomFor?(bytes: number): boolean | Promise<boolean>;
+      }
+    | undefined;
+  /** Default: the blocks of all tables are values of the database. @internal */
+  readonly files?: PackFiles | undefined;
 }
+
+export type Space = NonNullable<OpenedStorageOptions["space"]>;
 
 /**
  * The space that is reserved for LevelDB: its two logs, the journal, and the tables that a compaction writes.

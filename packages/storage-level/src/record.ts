@@ -42,11 +42,11 @@ export interface SegmentHeader {
   readonly rows: number;
 }
 
-/** The record of a table: the properties that its chunks and rows share. */
+/** The record of a table: its key and definition as of its last commit. */
 export interface TableHeader {
   /** A commit that changed the table. Its other records may have later ones. */
   readonly timestamp: number;
-  /** The number of row ids per chunk. */
+  /** The number of row ids in each chunk record of formats 3 to 6. */
   readonly chunkRows: number;
   readonly keyColumn: string;
   /** The definition of a declared table, since format 4. */
@@ -136,19 +136,9 @@ export function decodeTable(value: Uint8Array): TableHeader | undefined {
 }
 
 /**
- * The unused row ids of a chunk, which precede the rows in its record: their count, then two bytes for each.
+ * The unused row ids at the beginning of a chunk record of formats 3 to 6, and the remaining bytes. Their
+ * count is followed by two bytes for each.
  */
-export function encodeMissing(missing: readonly number[]): Uint8Array {
-  const bytes = new Uint8Array(missingBytes(missing.length));
-  setUint32(bytes, 0, missing.length);
-  for (const [i, position] of missing.entries()) {
-    bytes[8 + 2 * i] = position;
-    bytes[9 + 2 * i] = position >>> 8;
-  }
-  return bytes;
-}
-
-/** The row ids from `encodeMissing` at the beginning of `content`, and the remaining bytes. */
 export function decodeMissing(content: Uint8Array): { missing: number[]; rest: Uint8Array } {
   const view = viewOf(content);
   const count = view.getUint32(0, true);
@@ -213,6 +203,15 @@ function decodeShortHead(value: Uint8Array): Head | undefined {
   return reader.position === value.length && Object.values(head).every(Number.isSafeInteger)
     ? head
     : undefined;
+}
+
+export function encodeJson(value: unknown): Uint8Array {
+  return Buffer.from(JSON.stringify(value), "utf8");
+}
+
+/** @param bytes have a valid checksum, so they are what `encodeJson` has made of a `T` */
+export function decodeJson<T>(bytes: Uint8Array): T {
+  return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("utf8"));
 }
 
 function copyInto(target: Uint8Array, offset: number, pieces: readonly Uint8Array[]): void {

@@ -37,7 +37,7 @@ test.each([1, 2])("a store of version %i takes a definition", async (version) =>
     await using db = await open(location);
     await db.transact((tx) => tx.defineTable("items", Item));
   }
-  expect(await storeFormatAt(location)).toMatchObject({ version: 6 });
+  expect(await storeFormatAt(location)).toMatchObject({ version: 7 });
   await using db = await open(location);
   await expectItems(db);
 });

@@ -222,7 +222,7 @@ test("a store of format 1 gets a journal when it is opened, and records that in 
   });
   const format = await level.get(Uint8Array.of(1));
   await level.close();
-  expect(Buffer.from(format!).toString("utf8")).toContain('"version":6,"journal":true');
+  expect(Buffer.from(format!).toString("utf8")).toContain('"version":7,"journal":true');
 });
 
 test("unsynced writes are not undone by an earlier journal", async () => {

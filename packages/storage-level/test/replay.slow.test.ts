@@ -1,6 +1,6 @@
 /**
- * After every batch of a random history, the database loads to what a store without a storage has (SF-16).
- * Batches are atomic, so these are all states that a crash can leave, also in the middle of a checkpoint.
+ * After every group of a random history, the disk loads to what a store without a storage has (SF-16). The
+ * tables have every type, and change their columns and indexes. Checkpoints run all the while.
  */
 import { concatBatches, Khonsu, rowType, type StoredEntry, type Transaction } from "@khonsu/core";
 import { howMany } from "@khonsu/properties/how-many";
@@ -8,15 +8,15 @@ import { describeSchema, everyType, rowsOf } from "@khonsu/testkit/internal";
 import { Prng } from "@khonsu/testkit/simulator";
 import { Dictionary, Field, Int8, Int32, RecordBatch, Schema, Utf8, vectorFromArray } from "apache-arrow";
 import { expect, test } from "vitest";
-import { type LevelDatabase, LevelStorage } from "../src/index.ts";
 import { TAG } from "../src/key-codec.ts";
-import { memoryDatabase } from "./media.ts";
+import { SimulatedDisk } from "./simulated-disk.ts";
+import { checkingIndexes } from "./stored-indexes.ts";
 
 type Change = (tx: Transaction) => unknown;
 
 interface Shape {
   readonly rows: number;
-  /** The length of the text in the first rows, which decides the size of the chunks. */
+  /** The length of the text in the first rows. */
   readonly width: number;
   readonly hasEveryType: boolean;
 }
@@ -104,9 +104,9 @@ function stateOf(db: Khonsu): Promise<string> {
   });
 }
 
-async function entriesOf(database: LevelDatabase): Promise<{ entries: StoredEntry[]; last: number }> {
+async function entriesOf(disk: SimulatedDisk): Promise<{ entries: StoredEntry[]; last: number }> {
   const entries: StoredEntry[] = [];
-  const last = await (await LevelStorage.over(database)).load((entry) => entries.push(entry));
+  const last = await (await disk.open()).load((entry) => entries.push(entry));
   return { entries, last };
 }
 
@@ -122,35 +122,26 @@ test.each(
   "every prefix of the batches loads to the committed rows: %s, history %i",
   async (name, run, shape) => {
     const random = new Prng(`${process.env.KHONSU_SEED ?? ""} ${name} ${run}`);
-    const memory = memoryDatabase();
-    let batches = 0;
-    const database: LevelDatabase = {
-      ...memory,
-      batch: (operations, options) => {
-        batches++;
-        return memory.batch(operations, options);
-      },
-    };
-    const open = async () => Khonsu.open({ storage: await LevelStorage.over(database) });
+    let disk = new SimulatedDisk();
+    const open = async (from: SimulatedDisk) => Khonsu.open({ storage: checkingIndexes(await from.open()) });
     await using model = await Khonsu.open();
-    let db = await open();
+    let db = await open(disk);
     const first = batchOf(shape, range(0, shape.rows), 0, shape.width);
     for (const store of [model, db]) await store.transact((tx) => tx.write("t", first));
     const next = changesOf(shape, random);
     let withLog = 0;
     for (let round = 0; round < 50; round++) {
       const group = range(0, random.integer(1, 4)).map(next);
-      const before = batches;
       for (const store of [model, db]) await Promise.all(group.map((change) => store.transact(change)));
-      expect(batches - before).toBeLessThanOrEqual(1);
-      const { entries, last } = await entriesOf(database);
+      const left = disk.copy();
+      const { entries, last } = await entriesOf(left);
       expect(entries[0]!.timestamp).toBe(last);
-      const reopened = await open();
+      const reopened = await open(left);
       expect((await stateOf(reopened)) === (await stateOf(model)), `the rows in round ${round}`).toBe(true);
-      const isRestart = random.integer(0, 6) === 0;
-      await (isRestart ? db : reopened).close();
-      if (isRestart) db = reopened;
-      for await (const _ of database.iterator({ gte: Uint8Array.of(TAG.log) })) withLog++;
+      withLog += left.withTag(TAG.log).length + left.withTag(TAG.logWithChunks).length;
+      const isCrash = random.integer(0, 6) === 0;
+      await (isCrash ? db : reopened).close();
+      if (isCrash) [db, disk] = [reopened, left];
     }
     await db.close();
     expect(withLog).toBeGreaterThan(25);

@@ -1,6 +1,6 @@
 /**
- * The commits behind "rows of version N" in `earlier-stores.json`. They leave segments, chunks, and row
- * records or log records. Do not change them, since the stored data would no longer match.
+ * The commits behind "rows of version N" in `earlier-stores.json`. They leave segments, chunks or images,
+ * and row records or log records. Do not change them, since the stored data would no longer match.
  */
 import { Khonsu, list, optional, rowType, type Transaction } from "@khonsu/core";
 import { Bool, Dictionary, Float64, Int8, Int32, Int64, Utf8 } from "apache-arrow";

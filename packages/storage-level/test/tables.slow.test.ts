@@ -33,10 +33,10 @@ function items(rows: number): RecordBatch {
 }
 
 async function recordsIn(database: LevelDatabase) {
-  const counts = { segment: 0, chunk: 0, log: 0, logBytes: 0, bytes: 0 };
+  const counts = { segment: 0, pack: 0, log: 0, logBytes: 0, bytes: 0 };
   for await (const [key, value] of database.iterator({ gte: Uint8Array.of(TAG.segment) })) {
     if (key[0] === TAG.segment) counts.segment++;
-    if (key[0] === TAG.chunk) counts.chunk++;
+    if (key[0] === TAG.pack) counts.pack++;
     if (key[0] === TAG.log) counts.log++;
     if (key[0] === TAG.log) counts.logBytes += value.byteLength;
     counts.bytes += value.byteLength;
@@ -50,7 +50,8 @@ test.each([10, 200_000])(
   "a change of one number in two of %i rows writes at most 100 bytes",
   async (rows) => {
     const database = countingDatabase();
-    await using db = await open(database);
+    const storage = await LevelStorage.over(database);
+    await using db = await Khonsu.open({ storage });
     await db.transact((tx) => tx.write("items", items(rows)));
     const change = (price: number) =>
       db.transact((tx) => {
@@ -59,6 +60,7 @@ test.each([10, 200_000])(
     await change(0.1);
     // The first change also writes the table record and the format record.
     expect(database.written.at(-1)).toBeLessThan(300);
+    await storage.settle();
     await change(0.2);
     expect(database.written.at(-1)).toBeLessThanOrEqual(100);
   },
@@ -67,7 +69,7 @@ test.each([10, 200_000])(
 test.each([
   ["one run", 1000],
   ["many short runs", 10],
-])("in %s, the log stays smaller than the table, and no group writes much of it", async (_, roundsPerRun) => {
+])("in %s, the log stays much smaller than the table, and no batch is large", async (_, roundsPerRun) => {
   const random = new Prng("tables");
   const database = countingDatabase();
   const rows = 40_000;
@@ -83,15 +85,15 @@ test.each([
         tx.table("items", Item).update(id, { price: round + 0.5 });
       }
     });
-    expect(database.written.at(-1)).toBeLessThan(tableBytes / 4);
+    expect(database.written.at(-1)).toBeLessThan(2 ** 20);
     if (round % roundsPerRun > 0) continue;
     await db.close();
     db = await open(database);
   }
   const found = await recordsIn(database);
-  expect(found).toMatchObject({ segment: 0, chunk: Math.ceil(rows / 4096) });
-  expect(found.logBytes).toBeLessThan(0.7 * tableBytes);
-  expect(database.written.reduce((sum, bytes) => sum + bytes)).toBeLessThan(10 * tableBytes);
+  expect(found).toMatchObject({ segment: 0 });
+  expect(found.logBytes).toBeLessThan(tableBytes / 8);
+  expect(database.written.reduce((sum, bytes) => sum + bytes)).toBeLessThan(30 * tableBytes);
   await db.close();
   db = await open(database);
   expect(await db.transact((tx) => tx.read("items")!.getChild("price")!.toArray())).toEqual(expected);
@@ -109,8 +111,8 @@ test("a queue takes the space of its present rows, and an empty table keeps its 
       }
     });
   }
-  const { chunk, bytes } = await recordsIn(database);
-  expect(chunk).toBeLessThanOrEqual(3);
+  const { pack, bytes } = await recordsIn(database);
+  expect(pack).toBeLessThan(10);
   expect(bytes).toBeLessThan(50_000);
   await db.transact((tx) => tx.table("items", Item).deleteRange({}));
   await db.close();
@@ -120,18 +122,19 @@ test("a queue takes the space of its present rows, and an empty table keeps its 
   await db.close();
 });
 
-test("wide rows get small chunks, and deleting them one by one frees their space", async () => {
+test("deleting wide rows one by one frees their space", async () => {
   const database = countingDatabase();
-  await using db = await open(database);
+  const storage = await LevelStorage.over(database);
+  await using db = await Khonsu.open({ storage });
   await db.transact((tx) => tx.defineTable("items", Item));
   const name = "x".repeat(10_000);
   for (let id = 0; id < 400; id++)
     await db.transact((tx) => tx.table("items", Item).insert({ id, price: 1, name }));
-  expect(Math.max(...database.written)).toBeLessThan(2 ** 20);
   for (let id = 0; id < 400; id += 10)
     await db.transact((tx) => {
       for (let i = id; i < id + 10; i++) tx.table("items", Item).delete(i);
     });
+  await storage.settle();
   expect((await recordsIn(database)).bytes).toBeLessThan(500_000);
 });
 
@@ -151,13 +154,16 @@ test("the log of a table that has shrunk is as short as that of a new one", asyn
   expect((await recordsIn(database)).log).toBeLessThan(130);
 });
 
-test("many changes in one commit go straight to chunks, which replace mostly deleted segments", async () => {
+test("many changes in one commit are logged as their chunks, and free mostly deleted segments", async () => {
   const database = countingDatabase();
-  await using db = await open(database);
+  const storage = await LevelStorage.over(database);
+  await using db = await Khonsu.open({ storage });
   await db.transact((tx) => tx.write("items", items(20_000)));
   await db.transact((tx) => {
     for (let id = 0; id < 4 * 4096; id++) tx.table("items", Item).delete(id);
   });
+  expect(database.written.at(-1)).toBeLessThan(500);
+  await storage.settle();
   expect(await recordsIn(database)).toMatchObject({ segment: 0, log: 0 });
 });
 
@@ -190,7 +196,7 @@ async function withLogRecord(changes: LogEntry["changes"]): Promise<LevelDatabas
   const [old, headRecord] = await database.getMany([key, HEAD_KEY]);
   const head = decodeHead(headRecord!)!;
   const totals = Object.assign(new Totals(), head);
-  const value = encodeLog(head.timestamp, [{ addedFrom: 0, changes }]);
+  const value = encodeLog(head.timestamp, { entries: [{ addedFrom: 0, changes }] });
   totals.remove(seal(key, old!), old!.byteLength);
   totals.add(seal(key, value), value.byteLength);
   const puts = [
@@ -243,7 +249,12 @@ test("a record of a table that is damaged, or lost, is rejected with its locatio
     await database.batch([{ type: "put", key, value }], { sync: true });
   }
   await (await LevelStorage.over(database)).close();
-  for (const place of ['table "items"', 'chunk 0 of table "items"', 'log record 0 of table "items"']) {
+  for (const place of [
+    'table "items"',
+    'image 0 of table "items"',
+    'pack 1 of table "items"',
+    'log record 0 of table "items"',
+  ]) {
     expect(errors.some((error) => error.includes(place))).toBe(true);
   }
 });

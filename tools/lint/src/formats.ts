@@ -71,9 +71,12 @@ const DECLARATIONS: readonly RegExp[] = [
 ];
 
 const WITHOUT_ROW: readonly Declarations[] = [
-  // These marks are covered by the feature version, or by the version of the write-ahead log.
+  // These marks are covered by the feature version, or by that of the write-ahead log or the store.
   ["cluster/src/shard/values/table-chunks.ts", /const (CHANGE|DEFINITION|MERGE|TABLE)_MARK /],
   ["storage-level/src/journal/journal-file.ts", /"KJ01"/],
+  ["storage-level/src/key-codec.ts", /^format: 1,/],
+  // A release builds the indexes that were stored with another version, so this one needs no migration.
+  ["core/src/engine/image/index-image.ts", /const INDEX_VERSION /],
   // These declare no format of Khonsu, despite their names.
   [ANYWHERE, /const (BY_VERSION|FIRST_VERSION|TAG|V8_VERSION|VERSION_5|VERSION_BYTES)\b/],
 ];

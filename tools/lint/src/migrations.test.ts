@@ -15,10 +15,8 @@ const OPENING = [
   "apps/node/src/start/node-folder.ts",
   "packages/app/src/jobs/job-moves.ts",
   "packages/storage-level/src/database-storage.ts",
-  "packages/storage-level/src/load-entries.ts",
   "packages/storage-level/src/node/open-database.ts",
   "packages/storage-level/src/read-records.ts",
-  "packages/storage-level/src/tables/load-table.ts",
   "packages/storage-level/src/verify.ts",
 ];
 

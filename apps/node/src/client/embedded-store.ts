@@ -3,6 +3,8 @@ import { statSync } from "node:fs";
 import { Khonsu } from "@khonsu/core";
 import { LevelStorage, type SalvageOptions } from "@khonsu/storage-level";
 import { CommandError } from "../failure.ts";
+import { createProgress } from "../progress.ts";
+import { OpeningProgress } from "./opening-progress.ts";
 import type { StoreClient } from "./store-client.ts";
 
 /** @throws KhonsuError; CommandError if the directory has no store and `create` is false */
@@ -10,10 +12,12 @@ export async function openEmbedded(
   directory: string,
   create: boolean,
   salvage?: SalvageOptions,
+  isQuiet = false,
 ): Promise<StoreClient> {
   if (!create) checkPresent(directory);
-  const storage = await LevelStorage.open({ location: directory, salvage });
-  const db = await Khonsu.open({ storage }).catch(async (error: unknown) => {
+  using opening = new OpeningProgress(directory, createProgress(isQuiet));
+  const storage = await LevelStorage.open({ location: directory, salvage, onProgress: opening.report });
+  const db = await Khonsu.open({ storage, onLoadProgress: opening.report }).catch(async (error: unknown) => {
     await storage.close();
     throw error;
   });

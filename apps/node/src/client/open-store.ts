@@ -17,7 +17,10 @@ export interface OpenOptions {
 }
 
 /** @throws KhonsuError; CommandError if the directory has no store and `create` is false */
-export async function openStore(flags: ConnectionFlags, options: OpenOptions = {}): Promise<StoreClient> {
+export async function openStore(
+  flags: ConnectionFlags & { readonly quiet?: true },
+  options: OpenOptions = {},
+): Promise<StoreClient> {
   const { dir } = flags;
   if (dir === undefined) return (await import("./cluster-client.ts")).connect(flags);
   const { openEmbedded, storeAbsent } = await import("./embedded-store.ts");
@@ -27,7 +30,7 @@ export async function openStore(flags: ConnectionFlags, options: OpenOptions = {
   if (!names.includes("node.json") || !names.includes("consensus")) {
     // Opening would create an empty store among other files, and report that it has no keys.
     if (!create && !hasStore && names.length > 0) throw storeAbsent(dir);
-    return openEmbedded(dir, create, salvage);
+    return openEmbedded(dir, create, salvage, flags.quiet);
   }
   const stray = hasStore ? await openStrayStore(dir, salvage) : undefined;
   if (stray !== undefined) return stray;

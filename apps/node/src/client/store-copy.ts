@@ -1,7 +1,7 @@
 /**
  * Copies the store in a directory that another process may have open. The copy has the state that a crash at
- * this moment would leave, and a store can always be opened from that. LevelDB's tables and the value files
- * of an acceptor log never change, so they are linked and not copied.
+ * this moment would leave, and a store can always be opened from that. LevelDB's tables, the packs of a
+ * store and the value files of an acceptor log never change, so they are linked and not copied.
  */
 import { copyFile, link, mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -40,7 +40,7 @@ export async function copyStore(directory: string): Promise<string | undefined> 
     for (const { name } of JSON.parse(before) as { name: string }[]) {
       const [from, to] = [join(directory, name), join(copy, name)];
       // Links fail if the temporary directory is on another disk.
-      if (/\.(ldb|sst|value)$/.test(name)) await link(from, to).catch(() => copyFile(from, to));
+      if (/\.(ldb|sst|value|pack)$/.test(name)) await link(from, to).catch(() => copyFile(from, to));
       else await copyFile(from, to);
     }
     if ((await stampOf(directory)) === before) return copy;

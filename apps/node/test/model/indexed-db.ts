@@ -7,6 +7,7 @@ import { serveProgram } from "@khonsu/properties/browser";
 import { type LevelDatabase, LevelStorage } from "@khonsu/storage-level/browser";
 import type { Browser, Page } from "puppeteer-core";
 import { onTestFinished } from "vitest";
+import { checkingIndexes } from "../../../../packages/storage-level/test/stored-indexes.ts";
 import { onStorage, type Subject } from "./subjects.ts";
 
 declare const program: typeof import("./indexed-db-page.ts");
@@ -23,7 +24,7 @@ export async function onIndexedDb(browser: Browser, seed: number): Promise<Subje
   return onStorage(async () => {
     await page.goto(served.origin);
     await page.evaluate((location) => program.open(location), `model-${seed}`);
-    return LevelStorage.over(databaseIn(page));
+    return checkingIndexes(await LevelStorage.over(databaseIn(page)));
   });
 }
 

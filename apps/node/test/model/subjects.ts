@@ -21,6 +21,7 @@ import { type RecordBatch, Table, tableFromIPC } from "apache-arrow";
 import { all, toFlightData, toTable } from "../../../../packages/flight/test/flight-data.ts";
 import { connectFlight } from "../../../../packages/flight/test/serve-flight.ts";
 import { descriptorOf } from "../../../../packages/flight/test/sql-client.ts";
+import { checkingIndexes } from "../../../../packages/storage-level/test/stored-indexes.ts";
 import { migration } from "../../../../packages/testkit/src/simulator/cluster/in-cluster.ts";
 import { TestCluster } from "../../../../packages/testkit/src/simulator/cluster/test-cluster.ts";
 import { withinLimit } from "../../../../packages/testkit/src/simulator/cluster/values/message-limit.ts";
@@ -105,7 +106,7 @@ const foreignArrow = createRequire(import.meta.url)("apache-arrow") as typeof im
  */
 export async function onDisk(hasOutside = false): Promise<Subject> {
   const directory = new TemporaryDirectory("khonsu-model-");
-  const open = async () => Khonsu.open({ storage: await LevelStorage.open(directory.path) });
+  const open = async () => Khonsu.open({ storage: checkingIndexes(await LevelStorage.open(directory.path)) });
   const outside: Pick<Subject, "command" | "convert"> = {
     async command(statement) {
       await subject.store.close();
@@ -136,7 +137,7 @@ export async function onDisk(hasOutside = false): Promise<Subject> {
 export async function sharedStore(Store = SharedKhonsu): Promise<Subject> {
   const directory = new TemporaryDirectory("khonsu-model-");
   const open = async () => {
-    const owner = await Store.open({ storage: await LevelStorage.open(directory.path) });
+    const owner = await Store.open({ storage: checkingIndexes(await LevelStorage.open(directory.path)) });
     return [await Store.join(owner.handle), owner];
   };
   let replicas = await open();

@@ -6,6 +6,7 @@ import { concatWidening } from "../arrow/concat.ts";
 import { ownBatch, retypeBatch } from "../arrow/retype.ts";
 import type { RowTable, TableChunk } from "../table/row-table.ts";
 import { storedDefinition, storedKeyName } from "../table/stored-names.ts";
+import { declaredTable } from "./draft.ts";
 import { CHUNK_BITS, CHUNK_ROWS } from "./rows/chunk.ts";
 import { RowStore } from "./rows/row-store.ts";
 import { Table } from "./table.ts";
@@ -105,15 +106,17 @@ export class ChunkJoiner {
   }
 }
 
-/** The rows of any table, which the caller may change. */
-export function rowsOfTable(table: RowTable): RowStore {
+/**
+ * The rows of any table, which the caller may change.
+ *
+ * @param wanted the numbers of those chunks of the result that the caller needs. Default: all.
+ */
+export function rowsOfTable(table: RowTable, wanted?: ReadonlySet<number>): RowStore {
   if (table instanceof TableView) return table.rows().copy();
   const { places, chunkPlaces } = table;
-  const chunks = Array.from(
-    { length: Math.ceil(places / chunkPlaces) },
-    (_, number) => table.chunk(number) ?? [],
-  )
-    .flat()
+  const chunks = Array.from({ length: Math.ceil(places / chunkPlaces) }, (_, number) => number)
+    .filter((number) => wanted?.has((number * chunkPlaces) >>> CHUNK_BITS) ?? true)
+    .flatMap((number) => table.chunk(number) ?? [])
     .map((chunk) => ({ ...chunk, rows: ownBatch(chunk.rows) }));
   const model = chunks[0]?.rows ?? emptyBatchOf(ownSchema(table.schema));
   const rows = restoreRows(model, { segments: [], chunks, chunkPlaces });
@@ -122,23 +125,35 @@ export function rowsOfTable(table: RowTable): RowStore {
 }
 
 /**
- * The rows as the `table` of a `StoredEntry`. They must not change afterwards.
+ * The table that a storage has kept, for it to give the rows their stored indexes and their logged changes.
  *
- * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`
+ * @throws KhonsuError `KHONSU_KEY_COLUMN_MISSING`; as `checkIndexes`
  */
-export function viewOfRows(
+export function storedTable(
   name: string,
   rows: RowStore,
-  { keyColumn, definition, chunkPlaces }: Pick<RowTable, "keyColumn" | "definition" | "chunkPlaces">,
-): TableView {
-  const table = new Table(
-    name,
-    rows,
-    storedKeyName(rows.schema, keyColumn),
-    definition === undefined ? undefined : storedDefinition(rows.schema, definition),
-  );
-  table.storedChunkRows = chunkPlaces;
-  return new TableView(table.history.installed(0, false).commitAt(0));
+  { keyColumn, definition }: Pick<RowTable, "keyColumn" | "definition">,
+): Table {
+  return definition === undefined
+    ? new Table(name, rows, storedKeyName(rows.schema, keyColumn), undefined)
+    : declaredTable(rows, storedDefinition(rows.schema, definition), name);
+}
+
+/** The tables behind the views from `viewOfLoaded`, until a store takes them. */
+const unclaimed = new WeakMap<RowTable, Table>();
+
+/** A `storedTable` as the `table` of a `StoredEntry`. The store that loads the entry takes it over. */
+export function viewOfLoaded(table: Table): TableView {
+  const view = new TableView(table.history.installed(0, false).commitAt(0));
+  unclaimed.set(view, table);
+  return view;
+}
+
+/** The table behind a `viewOfLoaded`, for the first caller. */
+export function claimTable(view: RowTable): Table | undefined {
+  const table = unclaimed.get(view);
+  unclaimed.delete(view);
+  return table;
 }
 
 /** The rows of the segments that no chunk replaces. */

@@ -9,14 +9,9 @@ import { encodeDefinition } from "../table/definition.ts";
 import { keysReader, positionsOf } from "../table/key-column.ts";
 import type { ChangedRowIds, RowTable, TableChunk } from "../table/row-table.ts";
 import { CHUNK_ROWS } from "./rows/chunk.ts";
-import { sampledRowBytes } from "./rows/row-bytes.ts";
 import type { RowStore } from "./rows/row-store.ts";
 import { LaterChanges } from "./undo/later-changes.ts";
 import type { TableCommit } from "./undo/table-history.ts";
-
-/** A chunk that a storage writes has about this many bytes at most, unless its rows are very wide. */
-const STORED_CHUNK_BYTES = 2 ** 17;
-const STORED_CHUNK_ROWS_MIN = 64;
 
 export class TableView implements RowTable {
   readonly keyColumn: string;
@@ -72,8 +67,8 @@ export class TableView implements RowTable {
     return rows.batchOfRows(rowIds.map(rowAt), this.#commit.ordered);
   }
 
-  /** @param size the number of row ids of each chunk: a power of two, at most 4,096 */
-  chunk(number: number, size = this.chunkPlaces): TableChunk | undefined {
+  chunk(number: number): TableChunk | undefined {
+    const size = this.chunkPlaces;
     const later = this.#laterChanges();
     const { rows } = later;
     const first = number * size;
@@ -152,13 +147,4 @@ export class TableView implements RowTable {
     if (this.#later?.isCurrent !== true) this.#later = new LaterChanges(this.#commit);
     return this.#later;
   }
-}
-
-/** How many row ids a stored chunk should have, judging by a sample of the rows. */
-export function storedChunkRowsFor(rows: RowStore): number {
-  const sample = sampledRowBytes(rows);
-  const bytes = sample.reduce((sum, each) => sum + each, 0);
-  if (bytes === 0) return CHUNK_ROWS;
-  const size = 2 ** Math.floor(Math.log2((STORED_CHUNK_BYTES * sample.length) / bytes));
-  return Math.min(CHUNK_ROWS, Math.max(STORED_CHUNK_ROWS_MIN, size));
 }

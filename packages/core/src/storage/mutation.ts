@@ -33,14 +33,16 @@ export function mutationsOf(
   takesRows: boolean,
 ): (Mutation | RowsMutation)[] {
   const mutations: (Mutation | RowsMutation)[] = [];
-  for (const { key, base, rows, isDropped, isDerived } of entries) {
+  for (const { key, base, result, rows, isDropped, isDerived } of entries) {
     if (isDropped) continue;
     const value = values[mutations.length];
     if (value === undefined) mutations.push({ kind: "delete", key });
     else if (!(value instanceof TableCommit))
       mutations.push(plainMutation(key, isDerived ? base : undefined, value));
-    else if (takesRows) mutations.push(new TableMutation(key, value, rows as TableWrite | undefined));
-    else mutations.push(wholeMutation(key, base, value));
+    else if (takesRows) {
+      const record = rows as TableWrite | undefined;
+      mutations.push(new TableMutation(key, record?.table ?? (result as Table), value, record));
+    } else mutations.push(wholeMutation(key, base, value));
   }
   return mutations;
 }
@@ -51,17 +53,25 @@ export class TableMutation implements RowsMutation {
   readonly key: string;
   readonly table: TableView;
   readonly changes: RowsMutation["changes"];
+  /** The table itself, of which a storage takes images. Later commits change it. */
+  readonly source: Table;
   /** Undefined unless the commit has changed the table in place, and has kept its ordered dictionaries. */
   readonly #record: ChangeRecord | undefined;
   readonly #types: RowStore["types"];
 
-  constructor(key: string, commit: TableCommit, record: ChangeRecord | undefined) {
+  constructor(key: string, table: Table, commit: TableCommit, record: ChangeRecord | undefined) {
     this.key = key;
     this.table = new TableView(commit);
+    this.source = table;
     // All rows of a key share their ordered dictionaries (AV-24).
     this.changes = commit.hasNewOrder ? undefined : this.table.changes();
     this.#record = commit.hasNewOrder ? undefined : record;
     this.#types = commit.table.rows.types;
+  }
+
+  /** The same as `table`, unless that was converted for a storage (AV-24). */
+  get view(): TableView {
+    return this.table;
   }
 
   rowChanges(): readonly RowChange[] | undefined {

@@ -9,6 +9,7 @@ import { canWiden, haveSameIndexTypes } from "../arrow/dictionaries/index-types.
 import type { TableView } from "../engine/table-view.ts";
 import { BEFORE_ANY } from "../isolation/timestamp.ts";
 import type { RowTable } from "../table/row-table.ts";
+import type { TableMutation } from "./mutation.ts";
 import type { Mutation, RowsCommitRecord, RowsMutation, Storage, StoredEntry } from "./storage.ts";
 
 /** All values are counted again after changes of an eighth of the rows. Until then, unused ones count too. */
@@ -78,8 +79,35 @@ class StoredKeys {
     this.#keys.set(key, { schema, values, changedRows: known ? changedRows : 0 });
     const keepsTypes = stored !== undefined && haveSameIndexTypes(stored.schema, schema);
     const table = schema === view.schema ? view : widened(view, schema);
-    // It keeps its change record, which a storage may pass on to `LevelStorage`.
-    return { ...mutation, changes: keepsTypes ? changes : undefined, table };
+    return new UniformMutation(mutation as TableMutation, keepsTypes ? changes : undefined, table);
+  }
+}
+
+/** A storage may pass the mutation on to `LevelStorage`, which needs more of it than its rows. */
+class UniformMutation implements RowsMutation, Pick<TableMutation, "source" | "view" | "rowChanges"> {
+  readonly kind = "rows";
+  readonly key: string;
+  readonly changes: RowsMutation["changes"];
+  readonly table: RowTable;
+  readonly #original: TableMutation;
+
+  constructor(original: TableMutation, changes: RowsMutation["changes"], table: RowTable) {
+    this.key = original.key;
+    this.changes = changes;
+    this.table = table;
+    this.#original = original;
+  }
+
+  get source(): TableMutation["source"] {
+    return this.#original.source;
+  }
+
+  get view(): TableView {
+    return this.#original.view;
+  }
+
+  rowChanges(): ReturnType<TableMutation["rowChanges"]> {
+    return this.#original.rowChanges();
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { ownBatch } from "../arrow/retype.ts";
 import { declaredTable } from "../engine/draft.ts";
-import { rowsOfTable } from "../engine/restore-table.ts";
+import { claimTable, rowsOfTable } from "../engine/restore-table.ts";
 import { RowStore } from "../engine/rows/row-store.ts";
 import { Table } from "../engine/table.ts";
 import { batchOfValue, definitionOf, NEWEST, type Value } from "../engine/value.ts";
@@ -68,6 +68,9 @@ function loadedValue(entry: StoredEntry): Value {
   // A storage may have its own copy of apache-arrow (AV-4).
   const plain = () => fromChunks(entry.chunks.map(ownBatch));
   if (stored === undefined && definition === undefined) return plain();
+  const loaded = stored && claimTable(stored);
+  if (loaded?.definition !== undefined) return loaded.verify();
+  if (loaded !== undefined && definition === undefined && isInferredKey(loaded.keyColumn)) return loaded;
   const rows = stored === undefined ? RowStore.over(batchOfValue(plain(), NEWEST)) : rowsOfTable(stored);
   const table =
     definition === undefined

@@ -6,7 +6,7 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LevelDatabase } from "../database.ts";
-import { corrupt, levelCodeOf } from "../failures.ts";
+import { corrupt, lacksDescriptors, levelCodeOf } from "../failures.ts";
 import { syncDirectory } from "../journal/durable-file.ts";
 import type { BatchOperation } from "../write-batch.ts";
 
@@ -182,8 +182,4 @@ async function read(path: string): Promise<Uint8Array | undefined> {
       await pause(READ_PAUSE_MS);
     }
   }
-}
-
-function lacksDescriptors(error: unknown): boolean {
-  return levelCodeOf(error) === "EMFILE" || levelCodeOf(error) === "ENFILE";
 }

@@ -29,7 +29,14 @@ export class Quota {
     return message === undefined ? undefined : new KhonsuError("KHONSU_STORAGE_FULL", message);
   }
 
-  async measure(): Promise<void> {
+  /** Whether half of the reserve stays free after so many further bytes. */
+  async hasRoomFor(bytes: number): Promise<boolean> {
+    const { free, needed } = await this.measure();
+    return free - bytes >= needed / 2;
+  }
+
+  /** Requests a new estimate. @returns the free bytes, and those of the reserve */
+  async measure(): Promise<{ free: number; needed: number }> {
     this.#measuredAt = performance.now();
     const estimate = await browserNavigator()
       .storage?.estimate?.()
@@ -40,5 +47,6 @@ export class Quota {
       quota - usage >= needed
         ? undefined
         : `Cannot add data to ${this.#location}: this site uses ${mebibytes(usage)} of its storage quota of ${mebibytes(quota)}, and ${mebibytes(needed)} must stay free. Nothing was changed. Delete some data, and write again`;
+    return { free: quota - usage, needed };
   }
 }

@@ -132,6 +132,11 @@ export class JournaledDatabase implements LevelDatabase {
       : this.#iteratorOnceApplied(options);
   }
 
+  async compact(first: Uint8Array, last: Uint8Array): Promise<void> {
+    await this.#apply();
+    await this.#below.database.compact?.(first, last);
+  }
+
   /**
    * Closes both. It empties a long journal first, which takes a fraction of the time of its replay. An error
    * in that does not matter, because the journal then keeps its records.

@@ -32,7 +32,15 @@ export async function checkFiles(location: string, journal: JournalState = "unus
   const tables = files.filter((file) => /^\d+\.(ldb|sst)$/.test(file));
   if (!files.includes("CURRENT")) {
     const manifests = files.filter((file) => /^MANIFEST-\d+$/.test(file) && file !== FIRST_MANIFEST);
-    const remains = [...logs, ...tables, ...manifests, ...(journal === "unused" ? [] : ["a journal"])];
+    // Opening would remove the packs of a store and the value files of a log, since they have no record.
+    const ours = files.filter((file) => /\d\.(pack|value)$/.test(file));
+    const remains = [
+      ...logs,
+      ...tables,
+      ...manifests,
+      ...ours,
+      ...(journal === "unused" ? [] : ["a journal"]),
+    ];
     if (remains.length === 0) return { pristine: true };
     throw corrupt(
       `${location} has ${remains.join(", ")} but not the file CURRENT that identifies the valid ones`,

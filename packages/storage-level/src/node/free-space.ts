@@ -62,18 +62,28 @@ export class FreeSpace {
     return this.#shortage;
   }
 
+  /** Whether half of the reserve stays free after so many further bytes. It always looks at the disk. */
+  hasRoomFor(bytes: number): boolean {
+    const { free, needed } = this.#room();
+    return free - bytes >= needed / 2;
+  }
+
   #measure(): void {
-    this.#shortage = undefined;
-    let size: DiskSize;
+    const { free, needed } = this.#room();
+    this.#shortage =
+      free >= needed
+        ? undefined
+        : `the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} must stay free so that it can be read`;
+  }
+
+  /** The free bytes, and those of the reserve. */
+  #room(): { free: number; needed: number } {
     try {
-      size = this.#look(this.#path);
+      const { bavail, blocks, bsize } = this.#look(this.#path);
+      return { free: bavail * bsize, needed: Math.min(this.#reserveBytes, blocks * bsize * RESERVE_SHARE) };
     } catch {
       // Some file systems do not report their size. A write then fails when the disk is full.
-      return;
+      return { free: Number.POSITIVE_INFINITY, needed: 0 };
     }
-    const free = size.bavail * size.bsize;
-    const needed = Math.min(this.#reserveBytes, size.blocks * size.bsize * RESERVE_SHARE);
-    if (free >= needed) return;
-    this.#shortage = `the disk of ${this.#path} has ${mebibytes(free)} left, and ${mebibytes(needed)} must stay free so that it can be read`;
   }
 }

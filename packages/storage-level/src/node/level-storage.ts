@@ -1,4 +1,4 @@
-/** `LevelStorage` in Node: a LevelDB in a directory, with a journal. */
+/** `LevelStorage` in Node: a LevelDB in a directory, with a journal, and with files for large tables. */
 import { setTimeout } from "node:timers/promises";
 import { isKhonsuError } from "@khonsu/core";
 import type { LevelDatabase } from "../database.ts";
@@ -7,6 +7,7 @@ import { waitAborted } from "../failures.ts";
 import { type LevelStorageOptions, type OpenedStorageOptions, settingsOf } from "../options.ts";
 import { FreeSpace } from "./free-space.ts";
 import { openDatabase } from "./open-database.ts";
+import { PackDirectory } from "./pack-files.ts";
 
 /** LevelDB cannot wait for its lock, so `open` retries after this time, in milliseconds. */
 const LOCK_POLL_MS = 100;
@@ -26,7 +27,8 @@ export class LevelStorage extends DatabaseStorage {
   static async open(options: string | LevelStorageOptions): Promise<LevelStorage> {
     const settings = settingsOf(options);
     const space = new FreeSpace(settings.location, { reserveBytes: settings.reserveBytes });
-    return LevelStorage.over(await openWhenFree(settings), { ...settings, space });
+    const files = new PackDirectory(settings.location);
+    return LevelStorage.over(await openWhenFree(settings), { ...settings, space, files });
   }
 
   /**

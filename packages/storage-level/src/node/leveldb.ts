@@ -32,6 +32,7 @@ export function plain(level: OpenLevel, pristine: boolean): LevelDatabase {
     },
     getMany: (keys) => level.getMany(keys),
     iterator: (options) => entriesOf(level.iterator({ ...options, highWaterMarkBytes: READ_AHEAD_BYTES })),
+    compact: (first, last) => level.compactRange(first, last),
     close: () => level.close(),
   };
 }

@@ -1,16 +1,24 @@
 /** The directory of tables whose rows are changed by key. It decides what a group writes for each of them. */
 import type { RowsMutation } from "@khonsu/core";
-import { storedChunkRowsFor, TableView } from "@khonsu/core/internal";
-import type { RowTable } from "@khonsu/core/values";
+import { blocksOfChunks, CHUNK_ROWS } from "@khonsu/core/internal";
+import { BlockWrite } from "../images/block-write.ts";
+import { COMMIT_FILE_BYTES_MIN, flatLocations, Packer } from "../images/pack.ts";
+import { rowSizeOf } from "../images/row-size.ts";
+import { ImageWrite } from "../images/stored-image.ts";
 import type { TableHeader } from "../record.ts";
 import type { Counted, RecordCounter } from "../record-counter.ts";
 import type { WriteBatch } from "../write-batch.ts";
-import { StoredTable, type TableWrite } from "./stored-table.ts";
-import { planWrite } from "./table-change.ts";
+import { builtParts, StoredTable } from "./stored-table.ts";
+import { planWrite, sourceOf, stateAfter, type TableChange, type WritePlan } from "./table-change.ts";
 
-const NO_SEGMENTS = { rows: 0, bytes: 0 };
+/** A commit leaves the indexes to a checkpoint if it would have to write more of their pages. */
+const COMMIT_PAGES_MAX = 32;
 
 export class TableDirectory {
+  /** Whether large packs can be files. */
+  hasFiles = false;
+  /** The highest number of a pack, in any table or file. */
+  lastPack = 0;
   readonly #counter: RecordCounter;
   readonly #tables = new Map<string, StoredTable>();
 
@@ -24,6 +32,10 @@ export class TableDirectory {
 
   keys(): IterableIterator<string> {
     return this.#tables.keys();
+  }
+
+  values(): MapIterator<StoredTable> {
+    return this.#tables.values();
   }
 
   get(key: string): StoredTable | undefined {
@@ -42,33 +54,32 @@ export class TableDirectory {
     return this.#tables.get(key);
   }
 
-  /**
-   * Writes a group's changes to a table.
-   *
-   * @param mutations undefined if the whole table is new
-   * @returns whether the key's segments are now obsolete
-   */
-  change(key: string, mutations: readonly RowsMutation[] | undefined, write: TableWrite): boolean {
-    const { table, timestamp } = write;
-    if (mutations === undefined) return this.#writeWhole(key, write);
-    const stored = this.#tables.get(key) ?? this.#create(key, write);
-    const { log, header } = stored;
-    const { chunkRows } = header;
-    if (!log.isReplayed || !(table instanceof TableView || table.chunkPlaces === chunkRows))
-      return this.#writeWhole(key, write);
-    const { entries, chunks } = planWrite(mutations, chunkRows);
-    if (entries.length > 0) stored.writeLog(entries, write);
-    const chunkCount = chunks.size + (log.dueChunk() === undefined ? 0 : 1);
-    // The rows may be wider than at first. Smaller chunks cost nothing extra when all are written anyway.
-    if (chunkCount > 0 && chunkCount * chunkRows >= table.places && chunkRowsFor(table) < chunkRows)
-      return this.#writeWhole(key, write);
-    const areSegmentsObsolete = chunkCount > 0 && writeChunks(stored, chunks, write);
-    const hasTrimmed = stored.trim(write);
-    const isSame = header.keyColumn === table.keyColumn && header.definition === table.definition;
-    // The table's last commit is the highest timestamp among its records.
-    const isDated = header.timestamp === timestamp || (entries.length > 0 && !hasTrimmed);
-    if (!isSame || !isDated) stored.writeHeader(write);
-    return areSegmentsObsolete;
+  newPacker(): Packer {
+    return new Packer(() => ++this.lastPack, this.hasFiles);
+  }
+
+  /** Adds a table without records, which the caller must `change` next. */
+  create(key: string): StoredTable {
+    const stored = new StoredTable(key, this.#counter, {
+      timestamp: 0,
+      chunkRows: CHUNK_ROWS,
+      keyColumn: "",
+    });
+    this.#tables.set(key, stored);
+    return stored;
+  }
+
+  /** Writes a group's changes to a table. @param timestamp that of the last of them */
+  change(stored: StoredTable, { mutations, last }: TableChange, timestamp: number, batch: WriteBatch): void {
+    stored.timestamp = timestamp;
+    stored.source = sourceOf(last);
+    stored.writeHeader(last.table, batch);
+    if (mutations === undefined) this.#writeImage(stored, last, batch);
+    else {
+      const plan = planWrite(mutations);
+      if (plan.chunks.size === 0) stored.writeLog(plan, undefined, batch);
+      else this.#writeChunks(stored, plan, last, batch);
+    }
   }
 
   /** Deletes all records of the table, if there is one. */
@@ -77,45 +88,50 @@ export class TableDirectory {
     this.#tables.delete(key);
   }
 
-  #create(key: string, write: TableWrite): StoredTable {
-    const { table, timestamp } = write;
-    const header = { timestamp, chunkRows: chunkRowsFor(table), keyColumn: table.keyColumn };
-    const stored = new StoredTable(key, this.#counter, header);
-    stored.writeHeader(write);
-    this.#tables.set(key, stored);
-    return stored;
+  /** For a commit that has made a new table. */
+  #writeImage(stored: StoredTable, last: RowsMutation, batch: WriteBatch): void {
+    const state = stateAfter(last, stored.timestamp);
+    const image = new ImageWrite(state, COMMIT_PAGES_MAX, (blocks) => stored.reusableAmong(blocks));
+    this.#save(stored, image, batch);
+    stored.writeImage(image, stored.timestamp, batch);
+    stored.noteParts(image.hasIndexes ? builtParts(state.table!) : 0);
+    stored.rewrittenBytes = 0;
   }
 
-  #writeWhole(key: string, write: TableWrite): true {
-    this.delete(key, write.batch);
-    const stored = this.#create(key, write);
-    const count = Math.max(1, Math.ceil(write.table.places / stored.header.chunkRows));
-    const whole = { ...write, segments: NO_SEGMENTS };
-    for (let number = 0; number < count; number++) stored.writeChunk(number, whole);
-    return true;
+  #writeChunks(stored: StoredTable, plan: WritePlan, last: RowsMutation, batch: WriteBatch): void {
+    const { rows, table } = stateAfter(last, stored.timestamp, plan.chunks);
+    const numbers = [...plan.chunks].sort((a, b) => a - b);
+    const rowsIn = (number: number) => rows.chunks[number]?.numRows ?? 0;
+    const chunks = numbers.filter((number) => rowsIn(number) > 0);
+    const blocks = blocksOfChunks(rows, chunks);
+    const write = new BlockWrite(blocks, stored.locationsOf(blocks));
+    this.#save(stored, write, batch);
+    const { locations } = write;
+    const numRows = chunks.reduce((sum, number) => sum + rowsIn(number), 0);
+    // The rows that the table had so far may be few, and no guide to its size.
+    if (numRows > 0) stored.rowSize = rowSizeOf(locations, rows.types.length, numRows);
+    const replaced = {
+      chunks,
+      blocks: flatLocations(locations),
+      emptied: numbers.filter((number) => rowsIn(number) === 0),
+      changedRows: plan.changedRows,
+      nextRowId: last.table.places,
+      sizeBound: table?.sizeBound,
+    };
+    stored.writeLog({ entries: plan.entries, replaced }, write.saved, batch);
   }
-}
 
-/** Writes these chunks, and those that are due. @returns whether chunks now replace all segments */
-function writeChunks(stored: StoredTable, chunks: ReadonlySet<number>, write: TableWrite): boolean {
-  const { log } = stored;
-  const writeNow = (number: number) => {
-    stored.writeChunk(number, write);
-    log.markClean(number, 0);
-  };
-  chunks.forEach(writeNow);
-  let count = chunks.size;
-  for (let number = log.dueChunk(); number !== undefined; number = log.dueChunk(), count++)
-    log.markClean(number, stored.writeChunk(number, write));
-  // A few rows that never change must not keep large segments on disk.
-  const rest = write.segments.bytes === 0 ? undefined : stored.lastInSegments(write.segments);
-  rest?.slice(0, count).forEach(writeNow);
-  // SF-12: only a chunk with rows holds the order of ordered dictionaries, which the log relies on.
-  while (!stored.hasRowsInChunks && log.oldestDirty !== undefined) writeNow(log.oldestDirty);
-  log.limitDebt(stored.chunkBytes);
-  return rest !== undefined && rest.length <= count;
-}
-
-function chunkRowsFor(table: RowTable): number {
-  return table instanceof TableView ? storedChunkRowsFor(table.rows()) : table.chunkPlaces;
+  /** Adds the blocks to the batch, which then waits for the files among their packs. */
+  #save(stored: StoredTable, write: Pick<BlockWrite, "saving">, batch: WriteBatch): void {
+    const packer = this.newPacker();
+    const flush = () => {
+      const pack = packer.take();
+      if (pack === undefined) return;
+      const isFile = this.hasFiles && pack.size >= COMMIT_FILE_BYTES_MIN;
+      if (isFile) batch.newFiles.push(pack);
+      stored.writePack(pack, isFile, batch);
+    };
+    for (const _ of write.saving(packer)) if (packer.isFull) flush();
+    flush();
+  }
 }

@@ -28,7 +28,7 @@ export function writeBatch(writer: Writer, batch: RecordBatch): void {
 
 export function readBatch(reader: Reader): RecordBatch {
   const isSplit = reader.byte() === 1;
-  const batch = decodeStream(readStream(reader))[0]!;
+  const batch = decodeStream(readBytes(reader))[0]!;
   if (!isSplit) return batch;
   return batchOfColumns(
     batch.schema,
@@ -80,7 +80,7 @@ function writeColumn(writer: Writer, field: Field, column: Data): void {
 }
 
 function readColumn(reader: Reader): Data {
-  const stream = readStream(reader);
+  const stream = readBytes(reader);
   const column = decodeStream(stream)[0]!.data.children[0]!;
   if (stream.buffer instanceof SharedArrayBuffer) views.set(stream.buffer, column);
   return column;
@@ -88,19 +88,27 @@ function readColumn(reader: Reader): Data {
 
 /** Returns the attachment, if the stream became one. */
 function writeStream(writer: Writer, batch: RecordBatch): SharedArrayBuffer | undefined {
-  const stream = encodeStream([batch], (size) =>
-    size < SHARED_BYTES_MIN ? new Uint8Array(size) : writer.allocate(size),
-  );
-  if (stream.buffer instanceof SharedArrayBuffer) {
-    writer.varint(writer.buffers.push(stream.buffer));
-    return stream.buffer;
+  const stream = encodeStream([batch], (size) => allocateBytes(writer, size));
+  return writeBytes(writer, stream);
+}
+
+/** Memory for `writeBytes`. */
+export function allocateBytes(writer: Writer, size: number): Uint8Array {
+  return size < SHARED_BYTES_MIN ? new Uint8Array(size) : writer.allocate(size);
+}
+
+/** Returns the attachment, if the bytes became one. */
+export function writeBytes(writer: Writer, bytes: Uint8Array): SharedArrayBuffer | undefined {
+  if (bytes.buffer instanceof SharedArrayBuffer) {
+    writer.varint(writer.buffers.push(bytes.buffer));
+    return bytes.buffer;
   }
   writer.varint(INLINE);
-  writer.blob(stream);
+  writer.blob(bytes);
   return undefined;
 }
 
-function readStream(reader: Reader): Uint8Array {
+export function readBytes(reader: Reader): Uint8Array {
   const index = reader.varint();
   return index === INLINE ? reader.blob() : new Uint8Array(reader.buffers[index - 1]!);
 }

@@ -1,8 +1,10 @@
 /** Writes and reads the contents of a replica, for a member that joins or was evicted. */
 import type { CommitTimestamp } from "@khonsu/core";
+import { Table } from "@khonsu/core/internal";
 import { changedAt, type KeyVersion, type Manager } from "@khonsu/core/replication";
 import type { Payload } from "../log/mailbox.ts";
 import { type Reader, Writer } from "./bytes.ts";
+import { readIndexes, writeIndexes } from "./indexes.ts";
 import { readValue, writeValue } from "./values.ts";
 
 export interface Contents {
@@ -21,6 +23,7 @@ export function writeCheckpoint({ store, lastCommit }: Manager): Payload {
     writer.text(key);
     writer.float(changedAt(chain.newest));
     writeValue(writer, value);
+    if (value instanceof Table) writeIndexes(writer, value);
   }
   writer.byte(0);
   return writer.payload;
@@ -31,7 +34,10 @@ export function readCheckpoint(reader: Reader): Contents {
   const versions: KeyVersion[] = [];
   while (reader.byte() === 1) {
     const key = reader.text();
-    versions.push({ key, timestamp: reader.float() as CommitTimestamp, value: readValue(reader, key) });
+    const timestamp = reader.float() as CommitTimestamp;
+    const value = readValue(reader, key);
+    if (value instanceof Table) readIndexes(reader, value);
+    versions.push({ key, timestamp, value });
   }
   return { lastCommit, versions };
 }

@@ -20,7 +20,7 @@ export function writeValue(writer: Writer, value: Value): void {
   writer.optionalText(definition && encodeDefinition(definition));
 }
 
-/** The indexes of a table are built when they are first used. */
+/** A table has no index yet. `readIndexes` may follow, or else they are built when they are first used. */
 export function readValue(reader: Reader, key: string): Value {
   const chunks = readBatches(reader);
   if (chunks.length > 0) return fromChunks(chunks) as BatchValue;

@@ -5,7 +5,7 @@
 
 import { type CommitRecord, type ErrorCode, KhonsuError, type Storage, type StoredEntry } from "@khonsu/core";
 import { messageOf } from "@khonsu/core/errors";
-import { BEFORE_ANY, RowStore, rowsOfTable, viewOfRows } from "@khonsu/core/internal";
+import { BEFORE_ANY, claimTable, rowsOfTable, storedTable, viewOfLoaded } from "@khonsu/core/internal";
 import { StorageFailure } from "@khonsu/core/replication";
 import { sharedBatch } from "../codec/batches.ts";
 import { Control, type SharedMemory } from "../log/shared-memory.ts";
@@ -32,6 +32,7 @@ export function publishingStorage(storage: Storage, memory: SharedMemory): Stora
   return {
     takesRows: storage.takesRows,
     takesDefinitions: storage.takesDefinitions,
+    takesMixedIndexTypes: storage.takesMixedIndexTypes,
     ...(storage.refusal === undefined ? {} : { refusal }),
     load: async (visit, options) => {
       const lastCommit = (await storage.load?.((entry) => visit(sharedEntry(entry)), options)) ?? BEFORE_ANY;
@@ -53,16 +54,16 @@ export function publishingStorage(storage: Storage, memory: SharedMemory): Stora
   };
 }
 
-/** Moves a loaded value to shared memory. The rows of a table keep their ids. */
+/** Moves a loaded value to shared memory. The rows of a table keep their ids, and its stored indexes. */
 function sharedEntry(entry: StoredEntry): StoredEntry {
-  const { key, timestamp, definition, table } = entry;
-  if (table === undefined) return { key, timestamp, definition, chunks: entry.chunks.map(sharedBatch) };
-  if (table.numRows === 0) return entry;
-  const loaded = rowsOfTable(table);
-  const batch = sharedBatch(loaded.toBatch());
-  const rows = RowStore.over(batch, loaded.nextRowId > loaded.numRows ? loaded.rowIds() : undefined);
-  rows.nextRowId = loaded.nextRowId;
-  return { key, timestamp, definition, chunks: [batch], table: viewOfRows(key, rows, table) };
+  const { key, timestamp, definition, table: view } = entry;
+  if (view === undefined) return { key, timestamp, definition, chunks: entry.chunks.map(sharedBatch) };
+  if (view.numRows === 0) return entry;
+  const table = claimTable(view) ?? storedTable(key, rowsOfTable(view), view);
+  const batch = sharedBatch(table.rows.toBatch());
+  table.rows.moveTo(batch);
+  table.storedChunkRows = view.chunkPlaces;
+  return { key, timestamp, definition, chunks: [batch], table: viewOfLoaded(table) };
 }
 
 /** The storage of a member that has joined. */

@@ -1,16 +1,27 @@
 /** The leaves of a B+ tree, or its inner nodes. A node is a number, and owns a slice of each typed array. */
+import { asBytes } from "../../arrow/build-data.ts";
 import { prefetched } from "../rows/prefetch.ts";
 import { abbreviate, type Prefixes } from "./abbreviated-key.ts";
 import { copyOf, type IndexArray } from "./array-copies.ts";
+import { type PagedArrays, Pages } from "./pages.ts";
 
 /** V8 folds a constant into the code only if it is not exported. */
 const BITS = 5;
 const FANOUT = 1 << BITS;
 export const NODE_BITS = BITS;
 const GROWTH = 1.125;
+/** A page of an image has 256 nodes, which is about 64 KiB for leaves. */
+const PAGE_BITS = 8;
 
 /** Plain leaves have only row ids. */
 type Kind = "inner" | "leaves" | "plain leaves";
+
+/** What the nodes have besides the contents of their arrays. */
+export interface NodesState {
+  readonly kind: Kind;
+  readonly count: number;
+  readonly free: readonly number[];
+}
 
 export class TreeNodes {
   readonly #kind: Kind;
@@ -30,6 +41,8 @@ export class TreeNodes {
   /** Including the free nodes. */
   count = 0;
   #free: number[] = [];
+  /** Undefined until the arrays are part of an image. */
+  #pages: Pages | undefined = undefined;
 
   constructor(capacity: number, kind: Kind) {
     this.#kind = kind;
@@ -39,6 +52,38 @@ export class TreeNodes {
     this.keys = new Int32Array(this.hasKeys ? FANOUT * capacity : 0);
     this.targets = new Int32Array(FANOUT * capacity);
     this.sizes = new Int32Array(2 * capacity);
+  }
+
+  /** Nodes whose arrays the caller fills. */
+  static allocate({ kind, count, free }: NodesState): TreeNodes {
+    const nodes = new TreeNodes(count, kind);
+    nodes.count = count;
+    nodes.#free = free.slice();
+    return nodes;
+  }
+
+  get state(): NodesState {
+    return { kind: this.#kind, count: this.count, free: this.#free.slice() };
+  }
+
+  /** The pages leave out the room for further nodes. */
+  pagedArrays(): PagedArrays {
+    const capacity = this.sizes.length / 2;
+    const arrays = this.arrays.filter(({ length }) => length > 0);
+    const viewsOf = (page: number) => {
+      const [first, end] = [page << PAGE_BITS, Math.min(this.count, (page + 1) << PAGE_BITS)];
+      return arrays.map((array) => {
+        const perNode = array.length / capacity;
+        return asBytes(array.subarray(first * perNode, end * perNode));
+      });
+    };
+    this.#pages ??= new Pages();
+    return { pages: this.#pages, count: Math.ceil(this.count / 2 ** PAGE_BITS), viewsOf };
+  }
+
+  /** Must be called before a node is written, unless it comes from `allocate` or is given to `transfer`. */
+  willWrite(node: number): void {
+    this.#pages?.willWrite(node >>> PAGE_BITS);
   }
 
   get arrays(): readonly IndexArray[] {
@@ -53,6 +98,7 @@ export class TreeNodes {
     copy.sizes = copyOf(this.sizes);
     copy.count = this.count;
     copy.#free = this.#free.slice();
+    copy.#pages = this.#pages?.copy();
     return copy;
   }
 
@@ -71,6 +117,7 @@ export class TreeNodes {
 
   allocate(): number {
     const node = this.#free.pop() ?? this.count++;
+    this.willWrite(node);
     if (2 * node === this.sizes.length) {
       const larger = new TreeNodes(Math.ceil(GROWTH * node) + 1, this.#kind);
       larger.prefixes.set(this.prefixes);
@@ -152,6 +199,7 @@ export class TreeNodes {
 
   /** Moves entries to the leaf before or after their own, with their old keys. Returns their first slot. */
   transfer(leaf: number, neighbour: number, count: number, isAfter: boolean): number {
+    this.willWrite(neighbour);
     const start = leaf << BITS;
     const end = this.endOf(leaf);
     const destination = isAfter ? neighbour << BITS : this.endOf(neighbour);

@@ -12,7 +12,7 @@ export function estimatedBytes(rows: RowStore): number {
 }
 
 /** The bytes of each of a few rows. */
-export function sampledRowBytes(rows: RowStore): number[] {
+function sampledRowBytes(rows: RowStore): number[] {
   const numbers = rows.chunkNumbers();
   const sampled = new Set([numbers[0], numbers[numbers.length >>> 1], numbers.at(-1)]);
   const rowIds = [...sampled].flatMap((number) =>
