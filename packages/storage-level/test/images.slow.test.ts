@@ -46,9 +46,9 @@ test("a checkpoint writes only the blocks that have changed, also after whole re
   await using db = await Khonsu.open({ storage });
   const before = disk.writtenBytes;
   await digestOf(db);
-  for (let round = 0; round < 4; round++) await setNotes(db, range(300), `${round}`.repeat(30));
+  for (let round = 0; round < 16; round++) await setNotes(db, range(300), `${round}`.repeat(30));
   await storage.settle();
-  expect(disk.withTag(TAG.log).length).toBeLessThan(4);
+  expect(disk.withTag(TAG.log).length).toBeLessThan(16);
   expect(disk.writtenBytes - before).toBeLessThan(bytes / 20);
   expect(await reopened(disk)).toEqual({ digest: await digestOf(db), indexes: 3 });
 });
@@ -85,7 +85,7 @@ test("commits continue while the file of a checkpoint is being written, and it h
     begun.resolve();
     return release.promise;
   };
-  await setNotes(db, range(400, 50), "x".repeat(100));
+  await setNotes(db, range(400, 50), "x".repeat(400));
   await begun.promise;
   for (const row of accountsFrom(20_000, 200))
     await db.transact((tx) => {
@@ -148,7 +148,7 @@ test("a table that is deleted or replaced during its checkpoint leaves no file",
       begun.resolve();
       return release.promise;
     };
-    await setNotes(db, range(400, 50), "x".repeat(100));
+    await setNotes(db, range(400, 50), "x".repeat(400));
     await begun.promise;
     await db.transact((tx) =>
       isDeleted ? tx.delete("accounts") : tx.write("accounts", Account.toBatch(accountsFrom(0, 5))),

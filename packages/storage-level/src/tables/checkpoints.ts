@@ -21,6 +21,8 @@ const WEIGHT_MIN = 2 ** 15;
 const BYTES_PER_WEIGHT = 8;
 /** A checkpoint also lists the blocks that have not changed. */
 const WEIGHT_PER_BLOCK = 128;
+/** What the syncs of a checkpoint's file cost. A small table must not get so long a log, however. */
+const FILE_WEIGHT = 2 ** 17;
 /** A checkpoint of a small table mostly waits for the next batch, so several tables take theirs at once. */
 const RUNNING_MAX = 16;
 /** Commits get a turn once blocks with so many bytes have been encoded. A block is never interrupted. */
@@ -105,8 +107,9 @@ export class Checkpoints {
 }
 
 /** The weight at which the log has paid for the next checkpoint, if that costs as much as the last one. */
-function dueWeightOf({ rewrittenBytes, blockCount, retryWeight }: StoredTable): number {
-  return Math.max(retryWeight, rewrittenBytes / BYTES_PER_WEIGHT + blockCount * WEIGHT_PER_BLOCK);
+function dueWeightOf({ rewrittenBytes, blockCount, savedBytes, retryWeight }: StoredTable): number {
+  const ofBlocks = rewrittenBytes / BYTES_PER_WEIGHT + blockCount * WEIGHT_PER_BLOCK;
+  return Math.max(ofBlocks, Math.min(FILE_WEIGHT, savedBytes / 2), retryWeight);
 }
 
 /** The table as of its last commit in the storage. Undefined if it is not at hand. */
