@@ -16,8 +16,8 @@ import { scansOf } from "./scans.ts";
 
 const { StatementType, Type } = duckdb;
 
-/** The planner's database holds no rows. */
-const SETTINGS = { memoryBytes: 2 ** 28, threads: 1 };
+/** The planner's database holds no rows. It needs this memory for the parse tree of the largest change. */
+const SETTINGS = { memoryBytes: 2 ** 30, threads: 1 };
 
 /**
  * With the other optimizers, a scan would omit columns that are unneeded only because the tables are empty,
