@@ -4,7 +4,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { parseNumberedKey, schemaIdOf, schemaKey, segmentKey } from "./key-codec.ts";
+import { numberedKey, parseNumberedKey, schemaIdOf, schemaKey, segmentKey, TAG } from "./key-codec.ts";
 
 const storeKey = fc.oneof(
   fc.string({ unit: "binary", maxLength: 12 }),
@@ -38,4 +38,11 @@ test("other bytes are not mistaken for a segment key", () => {
 test("a schema number round-trips through its key", () => {
   expect(schemaIdOf(schemaKey(0xfffffffe))).toBe(0xfffffffe);
   expect(schemaIdOf(Uint8Array.of(3))).toBeUndefined();
+});
+
+test("the number of a pack may exceed 32 bits", () => {
+  expect(parseNumberedKey(numberedKey(TAG.pack, "t", 2 ** 40 + 5))).toEqual({
+    key: "t",
+    number: 2 ** 40 + 5,
+  });
 });

@@ -35,8 +35,11 @@ const ESCAPE = 0xff;
  * with it.
  */
 export const KEY_END: Uint8Array = Uint8Array.of(0, 1);
-/** The end of the key, then a number in four bytes, most significant first. */
-const SUFFIX_BYTES = 6;
+
+/** The size of the number that follows `KEY_END`. Those of packs are never used again, so they need more. */
+function numberBytesOf(tag: number): number {
+  return tag === TAG.pack ? 6 : 4;
+}
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -61,22 +64,23 @@ export function segmentKey(key: string, number: number): Uint8Array {
 /** The record of one kind with a number that belongs to the store's key `key`. */
 export function numberedKey(tag: KeyTag, key: string, number: number): Uint8Array {
   const body = escapeKey(key);
-  const bytes = Buffer.allocUnsafe(1 + body.length + SUFFIX_BYTES);
+  const bytes = Buffer.allocUnsafe(1 + body.length + KEY_END.length + numberBytesOf(tag));
   bytes[0] = tag;
   bytes.set(body, 1);
   bytes.set(KEY_END, body.length + 1);
-  bytes.writeUInt32BE(number, body.length + 3);
+  bytes.writeUIntBE(number, body.length + 3, numberBytesOf(tag));
   return bytes;
 }
 
 /** The store's key and the number in the key of a record; undefined if it has none. */
 export function parseNumberedKey(recordKey: Uint8Array): { key: string; number: number } | undefined {
-  const end = recordKey.length - SUFFIX_BYTES;
+  const end = recordKey.length - KEY_END.length - numberBytesOf(recordKey[0]!);
   if (end < 1 || recordKey[end] !== KEY_END[0] || recordKey[end + 1] !== KEY_END[1]) return undefined;
   const body = unescaped(recordKey.subarray(1, end));
   if (body === undefined) return undefined;
   try {
-    return { key: decoder.decode(body), number: viewOf(recordKey).getUint32(end + 2) };
+    const number = recordKey.subarray(end + KEY_END.length).reduce((sum, byte) => 256 * sum + byte, 0);
+    return { key: decoder.decode(body), number };
   } catch {
     return undefined; // not UTF-8
   }

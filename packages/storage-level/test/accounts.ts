@@ -1,7 +1,7 @@
 /** A table with every kind of index that is large enough for files, and random changes of it. */
 import { createHash } from "node:crypto";
 import { type Khonsu, optional, rowType, type Transaction } from "@khonsu/core";
-import type { Prng } from "@khonsu/testkit/simulator";
+import { Prng } from "@khonsu/testkit/simulator";
 import { Float64, Int32, Utf8 } from "apache-arrow";
 
 export const Account = rowType(
@@ -26,10 +26,19 @@ export function accountsFrom(first: number, count: number, balance = 0) {
 }
 
 export async function createAccounts(db: Khonsu, count: number): Promise<void> {
-  await db.transact((tx) => {
-    tx.defineTable("accounts", Account);
-    tx.append("accounts", Account.toBatch(accountsFrom(0, count)));
-  });
+  await db.transact((tx) => addAccounts(tx, count));
+}
+
+function addAccounts(tx: Transaction, count: number): void {
+  tx.defineTable("accounts", Account);
+  tx.append("accounts", Account.toBatch(accountsFrom(0, count)));
+}
+
+/** The same endless commits in every process. */
+export function* historyOfAccounts(): Generator<Change, undefined> {
+  yield (tx) => addAccounts(tx, 20_000);
+  const next = changesOfAccounts(new Prng(process.env.KHONSU_SEED ?? "accounts"), 20_000);
+  for (;;) yield next();
 }
 
 export type Change = (tx: Transaction) => unknown;

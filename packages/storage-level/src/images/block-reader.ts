@@ -18,6 +18,12 @@ const GAP_BYTES_MAX = 2 ** 16;
 /** The memory that the block with this position in a list is read into. */
 type Targets = (index: number) => Uint8Array[];
 
+interface Block {
+  readonly location: Location;
+  /** The memory that it is read into. */
+  readonly pieces: Uint8Array[];
+}
+
 export interface PackSource {
   /** The key of the table, for messages. */
   readonly key: string;
@@ -57,7 +63,13 @@ export class BlockReader {
 
   /** Like `read`, into memory that the caller has. No read is in progress once it has settled. */
   async fill(locations: readonly Location[], targets: Targets): Promise<void> {
-    for (const [number, indexes] of Map.groupBy(locations.keys(), (index) => locations[index]!.pack)) {
+    const inFiles = new Map<number, number[]>();
+    for (const [index, location] of locations.entries()) {
+      const bytes = this.#source.packs.get(location.pack);
+      if (bytes === undefined) inFiles.getOrInsertComputed(location.pack, () => []).push(index);
+      else this.#copy(bytes, { location, pieces: targets(index) });
+    }
+    for (const [number, indexes] of inFiles) {
       indexes.sort((a, b) => locations[a]!.offset - locations[b]!.offset);
       await using pack = await this.#open(number);
       const reads: Promise<void>[] = [];
@@ -76,21 +88,25 @@ export class BlockReader {
     }
   }
 
-  async #open(number: number): Promise<OpenPack> {
+  /** @param pack the bytes of a record */
+  #copy(pack: Uint8Array, block: Block): void {
+    let at = block.location.offset;
+    for (const piece of block.pieces) {
+      piece.set(pack.subarray(at, at + piece.length));
+      at += piece.length;
+    }
+    this.#verify(block);
+  }
+
+  #open(number: number): Promise<OpenPack> {
     const { key, packs, files } = this.#source;
-    const bytes = packs.get(number);
-    if (bytes !== undefined) return packOver(bytes);
-    if (!packs.has(number)) throw corrupt(`pack ${number} of table ${quoted(key)} is missing`);
+    if (!packs.has(number)) throw corrupt(`${this.#nameOf(number)} is missing`);
     if (files === undefined)
       throw corrupt(`table ${quoted(key)} has files beside the database, which only LevelStorage.open reads`);
     return files.open(number);
   }
 
-  async #readRun(
-    pack: OpenPack,
-    blocks: readonly { location: Location; pieces: Uint8Array[] }[],
-  ): Promise<void> {
-    const { key, packs, onBytes } = this.#source;
+  async #readRun(pack: OpenPack, blocks: readonly Block[]): Promise<void> {
     const first = blocks[0]!.location;
     const targets: Uint8Array[] = [];
     let end = first.offset;
@@ -99,19 +115,23 @@ export class BlockReader {
         this.#gap ??= new Uint8Array(GAP_BYTES_MAX);
         targets.push(this.#gap.subarray(0, location.offset - end));
       }
-      if (location.size === 0) end = Math.max(end, location.offset);
-      else {
-        targets.push(...pieces);
-        end = location.offset + location.size;
-      }
+      targets.push(...pieces);
+      // An empty block has the same offset as the next one, and may be sorted after it.
+      end = Math.max(end, location.offset + location.size);
     }
-    const size = targets.length === 0 ? 0 : await pack.read(targets, first.offset);
-    const name = `pack ${first.pack} of table ${quoted(key)}`;
-    if (size < end - first.offset) throw corrupt(`${name} ends before byte ${end}`);
-    for (const { location, pieces } of blocks)
-      if (checksumOfPieces(pieces) !== location.checksum)
-        throw corrupt(`the checksum of the block at byte ${location.offset} in ${name} does not match`);
-    if (packs.get(first.pack) === undefined) onBytes(size);
+    const size = await pack.read(targets, first.offset);
+    if (size < end - first.offset) throw corrupt(`${this.#nameOf(first.pack)} ends before byte ${end}`);
+    for (const block of blocks) this.#verify(block);
+    this.#source.onBytes(size);
+  }
+
+  #verify({ location: { pack, offset, checksum }, pieces }: Block): void {
+    if (checksumOfPieces(pieces) !== checksum)
+      throw corrupt(`the checksum of the block at byte ${offset} in ${this.#nameOf(pack)} does not match`);
+  }
+
+  #nameOf(pack: number): string {
+    return `pack ${pack} of table ${quoted(this.#source.key)}`;
   }
 }
 
@@ -130,19 +150,4 @@ function* runsOf(indexes: readonly number[], locations: readonly Location[]): Ge
     end = Math.max(end, offset + size);
   }
   yield run;
-}
-
-function packOver(bytes: Uint8Array): OpenPack {
-  return {
-    read: async (targets, offset) => {
-      let at = offset;
-      for (const target of targets) {
-        const part = bytes.subarray(at, at + target.length);
-        target.set(part);
-        at += part.length;
-      }
-      return at - offset;
-    },
-    [Symbol.asyncDispose]: async () => {},
-  };
 }

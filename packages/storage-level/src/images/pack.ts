@@ -94,12 +94,15 @@ export function flatLocations(locations: readonly Location[]): number[] {
 }
 
 export function parseLocations(numbers: readonly number[]): Location[] {
-  return Array.from({ length: numbers.length / 4 }, (_, i) => ({
-    pack: numbers[4 * i]!,
-    offset: numbers[4 * i + 1]!,
-    size: numbers[4 * i + 2]!,
-    checksum: numbers[4 * i + 3]!,
-  }));
+  const locations: Location[] = [];
+  for (let at = 0; at < numbers.length; at += 4)
+    locations.push({
+      pack: numbers[at]!,
+      offset: numbers[at + 1]!,
+      size: numbers[at + 2]!,
+      checksum: numbers[at + 3]!,
+    });
+  return locations;
 }
 
 /** The checksum of the record, whether the pack is a file, and its size. */
