@@ -19,8 +19,8 @@ import { stateAfter } from "./table-change.ts";
 const WEIGHT_MIN = 2 ** 15;
 /** Checkpoints write blocks again for about so many bytes for each byte that the log weighs. */
 const BYTES_PER_WEIGHT = 8;
-/** A checkpoint also lists the blocks that have not changed. */
-const WEIGHT_PER_BLOCK = 128;
+/** A checkpoint also lists the blocks that have not changed, and commits wait while it does. */
+const WEIGHT_PER_BLOCK = 512;
 /** What the syncs of a checkpoint's file cost. A small table must not get so long a log, however. */
 const FILE_WEIGHT = 2 ** 17;
 /** A checkpoint of a small table mostly waits for the next batch, so several tables take theirs at once. */
