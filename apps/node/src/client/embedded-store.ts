@@ -16,11 +16,17 @@ export async function openEmbedded(
 ): Promise<StoreClient> {
   if (!create) checkPresent(directory);
   using opening = new OpeningProgress(directory, createProgress(isQuiet));
-  const storage = await LevelStorage.open({ location: directory, salvage, onProgress: opening.report });
-  const db = await Khonsu.open({ storage, onLoadProgress: opening.report }).catch(async (error: unknown) => {
-    await storage.close();
-    throw error;
+  const storage = await LevelStorage.open({
+    location: directory,
+    salvage,
+    onProgress: opening.step("Checking"),
   });
+  const db = await Khonsu.open({ storage, onLoadProgress: opening.step("Loading") }).catch(
+    async (error: unknown) => {
+      await storage.close();
+      throw error;
+    },
+  );
   return clientOf(db);
 }
 

@@ -14,7 +14,7 @@ function shownFor(times: readonly number[]): unknown[] {
     using opening = new OpeningProgress("data", { begin }, () => now);
     for (const [i, time] of times.entries()) {
       now = time;
-      opening.report({ keys: 0, bytes: 25 * (i + 1), totalBytes: 100 });
+      opening.step("Loading")({ keys: 0, bytes: 25 * (i + 1), totalBytes: 100 });
     }
   }
   return shown;
@@ -22,9 +22,9 @@ function shownFor(times: readonly number[]): unknown[] {
 
 test("an opening shows its progress only after a second, and only while bytes are left", () => {
   expect(shownFor([10, 500, 900, 5000])).toEqual([]);
-  expect(shownFor([500, 1000, 1500, 2000])).toEqual(["Opening data of 100", 50, 75, "end"]);
+  expect(shownFor([500, 1000, 1500, 2000])).toEqual(["Loading data of 100", 50, 75, "end"]);
 });
 
 test("an opening that fails ends its bar", () => {
-  expect(shownFor([2000])).toEqual(["Opening data of 100", 25, "end"]);
+  expect(shownFor([2000])).toEqual(["Loading data of 100", 25, "end"]);
 });

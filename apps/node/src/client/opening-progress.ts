@@ -6,27 +6,29 @@ import type { Phase, Progress } from "../progress.ts";
 const SILENT_MS = 1000;
 
 export class OpeningProgress implements Disposable {
-  readonly #title: string;
+  readonly #directory: string;
   readonly #progress: Progress;
   readonly #now: () => number;
   readonly #startedAt: number;
   #phase: Phase | undefined = undefined;
 
   constructor(directory: string, progress: Progress, now = () => performance.now()) {
-    this.#title = `Opening ${printable(directory)}`;
+    this.#directory = directory;
     this.#progress = progress;
     this.#now = now;
     this.#startedAt = now();
   }
 
-  /** Takes the reports of the storage's check and then those of its load. Each ends with all of its bytes. */
-  readonly report = ({ bytes, totalBytes }: LoadProgress): void => {
-    if (bytes >= (totalBytes ?? 0)) this[Symbol.dispose]();
-    else if (this.#now() - this.#startedAt >= SILENT_MS) {
-      this.#phase ??= this.#progress.begin(this.#title, totalBytes);
-      this.#phase.update(bytes);
-    }
-  };
+  /** The `onProgress` of one step of the opening, whose last report has all of its bytes. */
+  step(verb: string): (progress: LoadProgress) => void {
+    return ({ bytes, totalBytes }) => {
+      if (bytes >= (totalBytes ?? 0)) this[Symbol.dispose]();
+      else if (this.#now() - this.#startedAt >= SILENT_MS) {
+        this.#phase ??= this.#progress.begin(`${verb} ${printable(this.#directory)}`, totalBytes);
+        this.#phase.update(bytes);
+      }
+    };
+  }
 
   [Symbol.dispose](): void {
     this.#phase?.end();
