@@ -21,7 +21,7 @@ export class LevelStorage extends DatabaseStorage {
     const { location, reserveBytes } = settings;
     const database = await openIndexedDb(location, await acquireLock(settings));
     // A browser that is short of space may otherwise delete the database. Its user may take long to agree.
-    if (settings.sync)
+    if (settings.sync ?? true)
       void browserNavigator()
         .storage?.persist?.()
         .catch(() => false);

@@ -127,7 +127,7 @@ describe.skipIf(browser === undefined)("LevelStorage in a browser", () => {
     expect(await page.evaluate(() => program.rename(3, "new"))).toBe("ok");
     await page.reload();
     expect(await open()).toBe("ok");
-    expect(await format()).toMatchObject({ version: 6 });
+    expect(await format()).toMatchObject({ version: 7 });
     expect(await rows("items")).toEqual(WRITTEN.with(3, { ...WRITTEN[3]!, name: "new" }));
     expect(await rows("words")).toMatchObject(["x", "y", null, "x"].map((word) => ({ word })));
     expect(await page.evaluate(() => program.keys())).not.toContain("gone");
