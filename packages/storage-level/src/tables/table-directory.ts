@@ -34,7 +34,7 @@ export class TableDirectory {
     return this.#tables.keys();
   }
 
-  values(): MapIterator<StoredTable> {
+  values(): IterableIterator<StoredTable> {
     return this.#tables.values();
   }
 
