@@ -15,7 +15,7 @@ const NO_SEGMENTS: Segments = { chunks: [], timestamp: 0 };
 const PROGRESS_BYTES = 2 ** 20;
 
 export interface LoadSource extends LoadOptions {
-  /** It is emptied, so that each record is freed after its use. */
+  /** The records that the check has read. The load removes each one after its use, to free its memory. */
   readonly read: ReadRecords;
   readonly files: PackFiles | undefined;
   readonly salvage: SalvageOptions | undefined;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { OpeningProgress } from "./opening-progress.ts";
 
-/** What an opening shows whose reports come at these times, each with a further quarter of the bytes. */
+/** The output of an opening that reports a further quarter of its bytes at each of these times. */
 function shownFor(times: readonly number[]): unknown[] {
   const shown: unknown[] = [];
   const phase = { update: (done: number) => void shown.push(done), end: () => void shown.push("end") };

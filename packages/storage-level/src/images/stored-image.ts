@@ -31,7 +31,7 @@ export interface ImageRecord {
 }
 
 interface Description extends RowsDescription {
-  /** That of the `Table`, if it was known. */
+  /** `Table.sizeBound`, if it was known. It spares the first write after opening a pass over all rows. */
   readonly sizeBound: number | undefined;
   /** `flatLocations` of the blocks of the rows. */
   readonly blocks: readonly number[];

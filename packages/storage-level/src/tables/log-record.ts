@@ -24,7 +24,7 @@ export interface ReplacedChunks {
   /** How many rows the group has changed in all of them. */
   readonly changedRows: number;
   readonly nextRowId: number;
-  /** That of the `Table`, if it was known. */
+  /** `Table.sizeBound`, if it was known. It spares the first write after opening a pass over all rows. */
   readonly sizeBound: number | undefined;
 }
 

@@ -21,7 +21,7 @@ export interface RowsDescription {
 
 export interface RowImage {
   readonly description: RowsDescription;
-  /** Those of the ordered dictionaries, if there are any, and then those of the chunks. */
+  /** The blocks of the ordered dictionaries, if there are any, and then the blocks of the chunks. */
   readonly blocks: readonly ImageBlock[];
 }
 

@@ -54,7 +54,7 @@ export class TreeNodes {
     this.sizes = new Int32Array(2 * capacity);
   }
 
-  /** Nodes whose arrays the caller fills. */
+  /** Makes nodes with empty arrays, into which the reader of an image puts the pages. */
   static allocate({ kind, count, free }: NodesState): TreeNodes {
     const nodes = new TreeNodes(count, kind);
     nodes.count = count;
